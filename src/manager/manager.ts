@@ -1,10 +1,12 @@
 /** The manager runs a virtual cluster for each VirtualCluster on the host. This file starts, connects and stops its parts. */
 import { randomUUID } from 'node:crypto'
 import { dirname } from 'node:path'
+import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import type { ManagerOptions } from './options.ts'
 import { startSingletons } from './singletons.ts'
 import type { Client, Informer } from '../client/contract.ts'
 import { createEventRecorder } from '../client/events.ts'
+import { listAll } from '../client/list-all.ts'
 import { resources } from '../client/resources.ts'
 import { retryTransient } from '../client/retry.ts'
 import type { Owner } from '../syncer/host/control-plane-services.ts'
@@ -108,7 +110,12 @@ export class Manager {
     this.#coordinator = coordinator
     this.#leadership = coordinator.leadership
     this.#runIfHeld = (cluster, work) => coordinator.shards.run(cluster, work)
-    this.#queue = new ReconcileQueue({ queue: options.newQueue(), log: options.log, runIfHeld: this.#runIfHeld })
+    this.#queue = new ReconcileQueue({
+      queue: options.newQueue(),
+      clock: options.clock,
+      log: options.log,
+      runIfHeld: this.#runIfHeld,
+    })
     this.#host = new FencedClient(options.host, this.#leadership)
     const now = () => options.clock.now()
     const { watchdog } = options
@@ -325,7 +332,10 @@ export class Manager {
       void this.#activator.deleteAbandoned(isGone, signal)
       return clearStaleEndpoints(startup, this.#services, namespace, signal, selects)
     }
+    // Each of the next steps reads all virtual clusters.
+    await yieldToOthers()
     warnAboutOrphans(startup, onHost)
+    await yieldToOthers()
     this.#unsubscribe.push(
       serveOrphanRequests({
         host: this.#host,
@@ -361,6 +371,7 @@ export class Manager {
       log,
     })
     this.backups = backups
+    await yieldToOthers()
     let isReplaying = true
     const changes = informer.onEvent((event) => {
       statusWriter.observe(event.object)
@@ -388,6 +399,7 @@ export class Manager {
     const usage = { virtualClusters: informer, runtimes: this.#runtimes, statusWriter, syncer: this.syncer }
     this.#unsubscribe.push(startUsageUpdates({ ...usage, clock: this.#options.clock, log }))
     this.#unsubscribe.push(startLoadSampling({ ...usage, clock: this.#options.clock, transfers: this.#transfers }))
+    await yieldToOthers()
     await coordinator.activate(
       new ShardWorkload({
         virtualClusters: informer,
@@ -490,8 +502,7 @@ export class Manager {
     this.#queue.close()
     this.#stopping.abort(new Error('the manager is stopping'))
     this.#coordinator.shards.abort(this.#stopping.signal.reason as Error)
-    this.#coordinator.ports.router.closePorts()
-    await Promise.all([this.#transfers.close(), this.backups?.stop()])
+    await Promise.all([this.#coordinator.ports.router.closePorts(), this.#transfers.close(), this.backups?.stop()])
     await this.#stopSingletons()
     await this.#queue.drained()
     await this.syncer.stop()
@@ -512,8 +523,7 @@ export class Manager {
   /** Runs when leadership resumes after a lapse. Managers in other namespaces may have taken over clusters in the meantime. */
   async #releaseTakenOver(): Promise<void> {
     if (this.#reconciler === undefined) return
-    const { items } = await this.#options.host.list<VirtualCluster>(resources.virtualclusters)
-    for (const { metadata } of items) {
+    for (const { metadata } of await listAll(this.#options.host, resources.virtualclusters)) {
       const manager = metadata.annotations?.[MANAGER_ANNOTATION]
       if (manager !== undefined && manager !== this.#leadership.namespace)
         await this.#reconciler.release(`${metadata.namespace!}/${metadata.name!}`)

@@ -1,6 +1,8 @@
 /** The work queue of VirtualClusters, and the workers that pass them to the reconciler. */
+import type { Clock } from '../../client/clock.ts'
 import type { Informer, InformerEvent } from '../../client/contract.ts'
 import type { FairQueue, Taken } from '../../client/queue.ts'
+import { TimeBudget } from '../../client/time-budget.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
@@ -27,6 +29,7 @@ export type RunIfHeld = <T>(cluster: string, work: (signal: AbortSignal) => Prom
 
 export interface ReconcileQueueOptions {
   readonly queue: FairQueue<Owner>
+  readonly clock: Pick<Clock, 'steady'>
   readonly log: Log
   readonly runIfHeld: RunIfHeld
 }
@@ -37,6 +40,8 @@ export interface WorkerContext {
   readonly leaseDurationMs: number
 }
 
+/** The part of each event-loop tick in which reconciliations may start. */
+const TICK_BUDGET_MS = 10
 /** Each VirtualCluster is a flow of the queue, with this one key. */
 const KEY = 'virtualcluster'
 const toFlow = ({ namespace, name }: Owner): string => `${namespace}/${name}`
@@ -49,13 +54,15 @@ export const toOwner = ({ metadata }: VirtualCluster): Owner => ({
 export class ReconcileQueue {
   readonly #options: ReconcileQueueOptions
   readonly #workers: Promise<void>[] = []
-  /** Deletions in progress. They wait for pods to terminate, so they run outside the workers. */
+  /** Deletions in progress. They wait for pods to terminate, so a worker only starts them. */
   readonly #deletions = new Set<Promise<void>>()
   /** The flows of the clusters whose next reconciliation a connection may request. */
   readonly #onDemand = new Set<string>()
+  readonly #budget: TimeBudget
 
   constructor(options: ReconcileQueueOptions) {
     this.#options = options
+    this.#budget = new TimeBudget(TICK_BUDGET_MS, () => options.clock.steady())
   }
 
   add({ namespace, name }: Owner): void {
@@ -102,18 +109,27 @@ export class ReconcileQueue {
 
   async #work(context: WorkerContext): Promise<void> {
     for (;;) {
+      // A reconciliation that changes nothing needs no I/O, so thousands would follow each other in one tick.
+      for (let full = this.#budget.waitIfExhausted(); full !== undefined; full = this.#budget.waitIfExhausted())
+        await full
       const taken = await this.#options.queue.take()
       if (taken === undefined) return
       this.#onDemand.delete(taken.flow)
       const object = context.virtualClusters.get(taken.item.namespace, taken.item.name)
-      const step = this.#options.runIfHeld(taken.flow, (signal) => this.#process(context, taken, object, signal))
+      const purging = Promise.withResolvers<void>()
+      const step = this.#options.runIfHeld(taken.flow, (signal) =>
+        this.#process(context, taken, object, signal, purging.resolve),
+      )
       if (step === undefined) {
         this.#options.queue.forget(taken.flow, taken.key)
         taken.done()
         continue
       }
       if (object !== undefined && object.metadata.deletionTimestamp === undefined) await step
-      else this.trackDeletion(step)
+      else {
+        this.trackDeletion(step)
+        if (object !== undefined) await Promise.race([step, purging.promise])
+      }
     }
   }
 
@@ -123,6 +139,7 @@ export class ReconcileQueue {
     taken: Taken<Owner>,
     object: VirtualCluster | undefined,
     signal: AbortSignal,
+    onPurge: () => void,
   ): Promise<void> {
     const { queue, log } = this.#options
     const { flow, key, item } = taken
@@ -134,7 +151,7 @@ export class ReconcileQueue {
             `virtual cluster ${flow} disappeared without being finalized: its state and its host objects are kept; recreate the VirtualCluster to adopt them, and then delete it to remove them`,
             { id: gone },
           )
-      } else if ((await reconciler.reconcile(object, signal)) === 'requeue-after-lease')
+      } else if ((await reconciler.reconcile(object, signal, onPurge)) === 'requeue-after-lease')
         this.addAfter(item, leaseDurationMs)
       queue.forget(flow, key)
     } catch (error) {

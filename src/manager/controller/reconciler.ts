@@ -26,7 +26,7 @@ import {
   type ClassChoice,
 } from './classes/choice.ts'
 import type { ControllerContext } from './context.ts'
-import { reviewDeletion } from './deletion/review.ts'
+import { createCrdReader, reviewDeletion, type DeletionContext } from './deletion/review.ts'
 import { formatPublicKubeconfig } from '../runtime/kubeconfigs/proxy.ts'
 import { chooseSettings, type SettingsChoice } from './desired.ts'
 import { adoptInitSecrets } from './init-secrets.ts'
@@ -38,13 +38,20 @@ export type ReconcileResult = 'done' | 'requeue-after-lease'
 
 export class Reconciler {
   readonly #context: ControllerContext
+  readonly #deletion: DeletionContext
 
   constructor(context: ControllerContext) {
     this.#context = context
+    const { host, classes, states, log } = context
+    this.#deletion = { host, classes, states, log, crd: createCrdReader(host) }
   }
 
-  /** Rejects if the reconciliation should be retried with backoff. @param signal ends a start, or the wait for a deletion */
-  async reconcile(cached: VirtualCluster, signal: AbortSignal): Promise<ReconcileResult> {
+  /**
+   * Rejects if the reconciliation should be retried with backoff.
+   * @param signal ends a start, or the wait for a deletion
+   * @param onPurge called before the steps of a deletion that wait for pods
+   */
+  async reconcile(cached: VirtualCluster, signal: AbortSignal, onPurge?: () => void): Promise<ReconcileResult> {
     const context = this.#context
     const { runtimes, ownership, states } = context
     const object = await this.#readCurrent(cached)
@@ -53,7 +60,8 @@ export class Reconciler {
     const known = runtimes.findByKey(keyOf(object))
     const isHolder = (await ownership.getOwner(object)) !== 'other'
     context.trials.beginStep(known?.id)
-    const isDeleted = isHolder && deletionTimestamp !== undefined && (await reviewDeletion(context, object)) === 'purge'
+    const isDeleted =
+      isHolder && deletionTimestamp !== undefined && (await reviewDeletion(this.#deletion, object)) === 'purge'
     // The first two rows of the plan need neither the settings nor the store.
     const first = plan(
       { ...describeDesired(object, UNREAD), isDeleted },
@@ -68,6 +76,7 @@ export class Reconciler {
     if (first.state !== 'Deleting') return this.#reconcileLive(pass, await assignDefaultClass(context, object), signal)
     const named = toStateId(object.metadata.annotations?.[STATE_ANNOTATION] ?? state.id)
     await context.statusWriter.ensureMetadata(object, named, true)
+    onPurge?.()
     await pass.carryOut(first)
     return 'done'
   }

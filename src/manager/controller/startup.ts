@@ -1,4 +1,5 @@
 /** Handles what earlier processes left behind, once at the start of a manager. */
+import { forEachInBatches } from '../../client/batches.ts'
 import type { Informer } from '../../client/contract.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
@@ -13,6 +14,9 @@ import type { ReconcileQueue, RunIfHeld } from './queue.ts'
 import type { Reconciler } from './reconciler.ts'
 import { acceptsRequests } from '../api/lifecycle.ts'
 
+/** Large, because a waiting client can advance only a queued cluster. */
+const ENQUEUE_BATCH_SIZE = 1000
+
 export interface StartupContext {
   readonly virtualClusters: Informer<VirtualCluster>
   readonly states: StateRegistry
@@ -20,10 +24,17 @@ export interface StartupContext {
 }
 
 /** Queues the clusters that a manager finds at its start, or takes over from a replica. */
-export function enqueueExisting(queue: ReconcileQueue, services: ControlPlaneServices, owners: readonly Owner[]): void {
+export async function enqueueExisting(
+  queue: ReconcileQueue,
+  services: ControlPlaneServices,
+  owners: readonly Owner[],
+): Promise<void> {
+  const idle: Owner[] = []
   // A cluster has a DNS Service once it has had a pod, so these are the ones in use.
-  const { inUse = [], idle = [] } = Object.groupBy(owners, (owner) => (services.has(owner, 'dns') ? 'inUse' : 'idle'))
-  for (const owner of [...inUse, ...idle]) queue.addExisting(owner)
+  const addIfInUse = (owner: Owner): unknown =>
+    services.has(owner, 'dns') ? queue.addExisting(owner) : idle.push(owner)
+  await forEachInBatches(owners, addIfInUse, ENQUEUE_BATCH_SIZE)
+  await forEachInBatches(idle, (owner) => queue.addExisting(owner), ENQUEUE_BATCH_SIZE)
 }
 
 /** Listens on the port of a cluster that was being served, so that a client can have it started first. */

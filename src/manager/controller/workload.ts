@@ -1,4 +1,5 @@
 /** Starts and stops the virtual clusters of a manager's shards. */
+import { forEachInBatches } from '../../client/batches.ts'
 import type { Informer } from '../../client/contract.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
@@ -47,14 +48,17 @@ export class ShardWorkload implements Workload {
   async load(shards: readonly number[]): Promise<void> {
     const { states, syncer, virtualClusters, reopenPort } = this.#options
     await Promise.all([states.loadStoredIds(), syncer.holdShards(shards)])
-    await Promise.all(shards.flatMap((shard) => virtualClusters.byIndex(SHARD_INDEX, String(shard))).map(reopenPort))
+    await forEachInBatches(
+      shards.flatMap((shard) => virtualClusters.byIndex(SHARD_INDEX, String(shard))),
+      reopenPort,
+    )
   }
 
-  start(shards: readonly number[]): Promise<void> {
+  async start(shards: readonly number[]): Promise<void> {
     const { services, queue } = this.#options
-    enqueueExisting(queue, services, shards.flatMap((shard) => this.listClusters(shard)).map(parseOwner))
+    const queued = enqueueExisting(queue, services, shards.flatMap((shard) => this.listClusters(shard)).map(parseOwner))
     if (shards.includes(FIRST_SHARD)) this.#options.startSingletons()
-    return this.#options.resume((cluster) => shards.includes(getShard(cluster)))
+    await Promise.all([queued, this.#options.resume((cluster) => shards.includes(getShard(cluster)))])
   }
 
   enqueue(cluster: string): void {

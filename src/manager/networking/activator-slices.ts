@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto'
 import type { Client, Informer } from '../../client/contract.ts'
 import { ignoreNotFound, ignoreReasons } from '../../client/errors.ts'
+import { listAll } from '../../client/list-all.ts'
 import { resources } from '../../client/resources.ts'
 import { MANAGED_BY, SERVICE_NAME } from '../../controllers/endpoints/slices.ts'
 import { equalJson } from '../../machinery/equality.ts'
@@ -118,7 +119,7 @@ export class ActivatorSlices {
 
   /** Deletes a cluster's slices, including those that the cache has not seen yet. */
   async purge(cluster: string): Promise<void> {
-    const { items } = await this.#options.host.list(resources.endpointslices, { labelSelector: ACTIVATOR_SELECTOR })
+    const items = await listAll(this.#options.host, resources.endpointslices, { labelSelector: ACTIVATOR_SELECTOR })
     for (const slice of items) if (getSliceCluster(slice) === cluster) await this.delete(slice)
   }
 

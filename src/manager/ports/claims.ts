@@ -45,7 +45,7 @@ export class PortClaims {
       }
       const [role, cluster] = claimant?.split(' ') ?? []
       onApiPort(port, role === 'api' ? cluster : undefined)
-    })
+    }, PREFIX)
   }
 
   getPort(role: PortRole, cluster: string): number | undefined {

@@ -6,6 +6,8 @@
  */
 import { createServer, type Server, type Socket } from 'node:net'
 import { defaultLimits } from '../../apiserver/transport/limits.ts'
+import { forEachInBatches } from '../../client/batches.ts'
+import { TimeBudget } from '../../client/time-budget.ts'
 import type { ProxiedConnections } from '../../cluster/contract.ts'
 import { callPeer, spliceToPeer, TCP_OPTIONS, type PeerAddress } from './peer-link.ts'
 
@@ -41,6 +43,8 @@ export interface RouterOptions {
 const MAX_WAIT_MS = 30_000
 /** A waiting connection checks its route at least this often. */
 const RETRY_INTERVAL_MS = 250
+/** The part of each event-loop tick in which connections are passed on. */
+const TICK_BUDGET_MS = 10
 const PEER_TIMEOUTS = { connectMs: 1000, responseMs: 3000 } as const
 /** The holder refuses before the sender's timeout, and the sender asks again. */
 const MAX_PEER_WAIT_MS = 2000
@@ -68,6 +72,7 @@ export class Router {
   /** The connections that other replicas forward to this one. */
   readonly #incoming = new Map<Socket, Incoming>()
   readonly #waiting = new Set<() => void>()
+  readonly #budget = new TimeBudget(TICK_BUDGET_MS, () => performance.now())
   #state: 'new' | 'open' | 'closed' = 'new'
 
   constructor(options: RouterOptions) {
@@ -120,13 +125,16 @@ export class Router {
   }
 
   /** Stops listening. Open connections continue. */
-  closePorts(): void {
+  closePorts(): Promise<void> {
     this.#state = 'closed'
-    for (const port of this.#ports.keys()) this.closePort(port)
+    return forEachInBatches(this.#ports.keys(), (port) => this.closePort(port))
   }
 
   retryUnboundPorts(): void {
-    for (const [port, cluster] of this.#unbound) void this.listen(port, cluster)
+    void forEachInBatches(
+      [...this.#unbound],
+      ([port, cluster]) => this.#unbound.get(port) === cluster && this.listen(port, cluster),
+    )
   }
 
   /** Makes the waiting connections check their routes. */
@@ -192,6 +200,9 @@ export class Router {
 
   async #serve(socket: Socket, cluster: string): Promise<void> {
     this.#track(socket)
+    // The first connection of a cluster starts its API server, and all clients return at once after a restart.
+    for (let full = this.#budget.waitIfExhausted(); full !== undefined; full = this.#budget.waitIfExhausted())
+      await full
     const request = { type: 'forward', cluster, client: socket.remoteAddress ?? '', from: this.#options.id } as const
     for (const deadline = performance.now() + MAX_WAIT_MS; !socket.destroyed && performance.now() < deadline;) {
       const route = this.#options.route(cluster)

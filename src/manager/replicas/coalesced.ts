@@ -1,15 +1,15 @@
 /** Runs a task at most once at a time. All callers that arrive during a run share the next one. */
-export class Coalesced {
-  readonly #task: () => Promise<void>
+export class Coalesced<T = void> {
+  readonly #task: () => Promise<T>
   #current: Promise<unknown> = Promise.resolve()
-  #next: Promise<void> | undefined
+  #next: Promise<T> | undefined
 
-  constructor(task: () => Promise<void>) {
+  constructor(task: () => Promise<T>) {
     this.#task = task
   }
 
   /** Settles with a run that starts after this call. */
-  run(): Promise<void> {
+  run(): Promise<T> {
     if (this.#next === undefined) {
       this.#next = this.#current.then(() => {
         this.#next = undefined

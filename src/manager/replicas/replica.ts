@@ -147,7 +147,7 @@ export class Replica implements Coordinator {
     await this.#waitUntil(() => !hasSuccessor() || !membership.view.holders.includes(this.#id), LEAVE_TIMEOUT_MS)
     await this.#waitUntil(() => !this.#isHandingOver, START_TIMEOUT_MS)
     if (isInEndpoints) await this.#waitUntil(() => !hasSuccessor(), ENDPOINT_SPREAD_MS)
-    this.router.closePorts()
+    await this.router.closePorts()
     let draining: Promise<void> | undefined
     await this.#waitUntil(() => {
       if (this.router.forwardedConnections === 0) return true
@@ -158,7 +158,7 @@ export class Replica implements Coordinator {
 
   async close(): Promise<void> {
     this.#stopWatchdog?.()
-    this.router.closePorts()
+    void this.router.closePorts()
     this.router.destroyConnections()
     this.#peers.close()
     await this.#release()
@@ -181,7 +181,7 @@ export class Replica implements Coordinator {
   }
 
   #onEnd(reason: string): void {
-    this.router.closePorts()
+    void this.router.closePorts()
     this.router.destroyConnections()
     // Writes to the host may still be in flight.
     this.#released ??= new Promise((resolve) => setTimeout(resolve, this.membership.leaseDurationMs / 6)).then(() =>

@@ -88,7 +88,7 @@ export class SoleManager implements Coordinator {
 
   close(): Promise<void> {
     this.#closed.abort()
-    this.ports.router.closePorts()
+    void this.ports.router.closePorts()
     this.ports.router.destroyConnections()
     return this.leadership.release()
   }

@@ -1,4 +1,5 @@
 /** The runtimes of this process, by name, by the uid of their object and by state id. */
+import { forEachInBatches } from '../../client/batches.ts'
 import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import { keyOf } from '../state/registry.ts'
@@ -64,6 +65,6 @@ export class Runtimes {
   }
 
   async closeAll(): Promise<void> {
-    await Promise.all([...this.list().map((runtime) => this.close(runtime)), ...this.#closing.values()])
+    await Promise.all([forEachInBatches(this.list(), (runtime) => this.close(runtime)), ...this.#closing.values()])
   }
 }

@@ -12,7 +12,7 @@ export function claimDataFormat(entries: RegistryEntries, log: Log): void {
   let stored = 0
   entries.follow((key, value) => {
     if (key === KEY) stored = Number(value)
-  })
+  }, KEY)
   if (stored === DATA_FORMAT) return
   if (!(stored < DATA_FORMAT))
     throw new Error(

@@ -1,6 +1,7 @@
 /** Serves the requests of api/orphans.ts. Every replica sees a request, and the holder of the orphan's name responds. */
 import type { Client } from '../../client/contract.ts'
 import { follow } from '../../client/follow.ts'
+import { listAll } from '../../client/list-all.ts'
 import { resources } from '../../client/resources.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
@@ -93,7 +94,7 @@ async function listPage({ store, states }: OrphanRequestOptions, after: StateId)
 async function deleteOrphan(options: OrphanRequestOptions, tombstone: Tombstone, signal: AbortSignal): Promise<Result> {
   const { host, states, log } = options
   // The cache may lack a VirtualCluster that was just created.
-  const { items } = await host.list<VirtualCluster>(resources.virtualclusters)
+  const items = await listAll<VirtualCluster>(host, resources.virtualclusters)
   if (!(await states.addOrphanTombstone(tombstone, items)))
     return { error: `the state ${tombstone.id} belongs to a VirtualCluster, or is not stored` }
   log.info('deleting a state without a VirtualCluster', { id: tombstone.id, virtualCluster: tombstone.of })

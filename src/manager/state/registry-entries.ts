@@ -11,8 +11,11 @@ export type EntryListener = (key: string, value: string | undefined) => void
 export type Update = (read: (key: string) => string | undefined) => EntryChanges
 
 export interface RegistryEntries {
-  /** Calls the listener with every entry, oldest first, and then with each change once it is durable. */
-  follow(listener: EntryListener): void
+  /**
+   * Calls the listener with every entry, oldest first, and then with each change once it is durable.
+   * @param prefix the listener ignores other keys, so they may be left out. Each virtual cluster has several entries.
+   */
+  follow(listener: EntryListener, prefix?: string): void
   /** Applies all changes or none. */
   write(changes: EntryChanges): Promise<void>
   /** Like `write`, but no other write comes between the reads and the changes. */
@@ -24,7 +27,7 @@ const NOTHING = { bytes: Buffer.alloc(0) }
 /** The entries of a keyspace that only this process writes. */
 export class KeyspaceEntries implements RegistryEntries {
   #range: Range | undefined
-  readonly #listeners: EntryListener[] = []
+  readonly #followers: { readonly listener: EntryListener; readonly prefix: string }[] = []
 
   /** @param range @default there are no entries until {@link attach} is called */
   constructor(range?: Range) {
@@ -33,13 +36,13 @@ export class KeyspaceEntries implements RegistryEntries {
 
   attach(range: Range): void {
     this.#range = range
-    for (const listener of this.#listeners.splice(0)) this.follow(listener)
+    for (const { listener, prefix } of this.#followers.splice(0)) this.follow(listener, prefix)
   }
 
-  follow(listener: EntryListener): void {
-    const entries = this.#range?.list('').entries.toSorted((a, b) => a.revision - b.revision) ?? []
+  follow(listener: EntryListener, prefix = ''): void {
+    const entries = this.#range?.list(prefix).entries.toSorted((a, b) => a.revision - b.revision) ?? []
     for (const { key, bytes } of entries) listener(key, bytes.toString())
-    this.#listeners.push(listener)
+    this.#followers.push({ listener, prefix })
   }
 
   async update(update: Update): Promise<void> {
@@ -54,6 +57,6 @@ export class KeyspaceEntries implements RegistryEntries {
         return this.#range!.latest(key) === undefined ? [] : [{ type: 'delete', key, encode: () => NOTHING }]
       }),
     )
-    for (const [key, value] of changes) for (const listener of this.#listeners) listener(key, value)
+    for (const [key, value] of changes) for (const { listener } of this.#followers) listener(key, value)
   }
 }

@@ -144,12 +144,8 @@ export class StateRegistry {
     this.#deleted.add(id)
     this.#owners.delete(id)
     this.#stored.delete(id)
-    for (const [of, ids] of this.#onHost)
-      if (ids.includes(id))
-        this.#onHost.set(
-          of,
-          ids.filter((other) => other !== id),
-        )
+    for (const of of this.#options.onHost.get(id) ?? [])
+      this.#onHost.set(of, this.#onHost.get(of)?.filter((other) => other !== id) ?? [])
   }
 
   /** Finds the state of a virtual cluster and reserves it, so that no other cluster gets it. */
@@ -254,6 +250,10 @@ export class StateRegistry {
       [RECORD_PREFIX + of, JSON.stringify(record)],
       ...(displaces ? [[DISPLACED_PREFIX + before.id, JSON.stringify({ ...before, of })] as const] : []),
     ])
+  }
+
+  hasTombstone(id: StateId): boolean {
+    return this.#tombstones.has(id)
   }
 
   get tombstones(): readonly Tombstone[] {

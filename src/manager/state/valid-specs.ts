@@ -30,7 +30,7 @@ export class ValidSpecs {
     entries.follow((key, value) => {
       if (value === undefined) this.#texts.delete(key)
       else if (key.startsWith(PREFIX)) this.#texts.set(key, value)
-    })
+    }, PREFIX)
   }
 
   find(id: StateId, uid: ObjectUid): ValidSpec | undefined {

@@ -8,7 +8,7 @@ import { createProgressDisplay } from '../../cli/import-display.ts'
 import { predictDestination } from './destination.ts'
 import { planImport } from './plan.ts'
 import { findObstacles, listAssumedClasses, predictObstacles } from './preflight.ts'
-import { listAll, readSource, ReadOnlyWire } from './source.ts'
+import { readSource, ReadOnlyWire } from './source.ts'
 import { rehearseStart, startCluster } from './steps.ts'
 import { writePlan } from './write.ts'
 
@@ -329,20 +329,6 @@ test('readSource reports a resource that it may not list, and rejects a misspelt
   await assert.rejects(readSource(client, { ...OPTIONS, excludedResources: new Set(['cronjobs']) }, ignoreProgress), {
     hint: 'Did you mean cronjobs.batch?',
   })
-})
-
-test('listAll starts again when its continue token expires', async () => {
-  const expired = new StatusError({ code: 410, reason: 'Expired', message: 'too old' })
-  const pages = [[['old'], 'a'], expired, [['one'], 'b'], [['two']]]
-  const tokens = []
-  const list = async (_, query) => {
-    tokens.push(query.continue)
-    const page = pages.shift()
-    if (page === expired) throw page
-    return { items: page[0], metadata: { continue: page[1] } }
-  }
-  assert.deepEqual(await listAll({ list }, resources.pods), ['one', 'two'])
-  assert.deepEqual(tokens, ['', 'a', '', 'b'])
 })
 
 test('ReadOnlyWire sends no write', async () => {

@@ -2,6 +2,7 @@
 import type { Connection } from '../../client/connection.ts'
 import type { Client, Resource } from '../../client/contract.ts'
 import { HttpsClient } from '../../client/https.ts'
+import { listAll } from '../../client/list-all.ts'
 import { retryTransient } from '../../client/retry.ts'
 import { Transport, type Call, type Wire } from '../../client/transport.ts'
 import { discover } from '../../controllers/discovery.ts'
@@ -12,10 +13,6 @@ import { findSimilar } from '../similar.ts'
 import { formatResource, type Finding, type ImportOptions, type Inventory, type OnProgress } from './contract.ts'
 import { API_SERVICES, CRDS, findOmissionReason } from './skips.ts'
 
-/** The page size of kubectl. */
-const PAGE_SIZE = 500
-/** How often a list starts again after its continue token has expired. */
-const MAX_LIST_RESTARTS = 3
 const AGGREGATED = 'an aggregated API server provides them'
 
 /** Lets only GET requests through, so that no code of the import can change the source. */
@@ -51,22 +48,9 @@ function checkReadOnly(call: Call): Call {
 export const openSource = (connection: Connection): Client =>
   new HttpsClient(new ReadOnlyWire(new Transport(connection, { userAgent: 'tenantry-import' })))
 
-/** Lists a resource in all namespaces, page by page. All pages are of one revision. */
-export async function listAll(client: Pick<Client, 'list'>, resource: Resource): Promise<KubeObject[]> {
-  let items: KubeObject[] = []
-  for (let token = '', restarts = 0; ;) {
-    try {
-      const page = await retryTransient(() => client.list(resource, { limit: PAGE_SIZE, continue: token }))
-      for (const item of page.items) items.push(item)
-      token = page.metadata.continue ?? ''
-      if (token === '') return items
-    } catch (error) {
-      if (!(error instanceof StatusError) || error.code !== 410 || restarts++ === MAX_LIST_RESTARTS) throw error
-      items = []
-      token = ''
-    }
-  }
-}
+const withRetries = (client: Client): Pick<Client, 'list'> => ({
+  list: (resource, query) => retryTransient(() => client.list(resource, query)),
+})
 
 /** @throws StatusError if discovery or the namespaces cannot be read, ConnectionError, CliError for a wrong option */
 export async function readSource(client: Client, options: ImportOptions, onProgress: OnProgress): Promise<Inventory> {
@@ -98,7 +82,7 @@ export async function readSource(client: Client, options: ImportOptions, onProgr
       continue
     }
     try {
-      read.set(name, { resource, items: await listAll(client, resource) })
+      read.set(name, { resource, items: await listAll(withRetries(client), resource) })
     } catch (error) {
       if (!(error instanceof StatusError) || error.code === 401 || name === 'namespaces') throw error
       const excluded = findOmissionReason(name, options)

@@ -9,11 +9,13 @@ import { resources } from '../../../client/resources.ts'
 import type { Log } from '../../../controllers/contract.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
 import { equalJson } from '../../../machinery/equality.ts'
-import type { ObjectMeta } from '../../../machinery/object.ts'
+import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import { kinds } from '../../api/cluster-api-kinds.ts'
 import { CONFIRM_DELETION_ANNOTATION, isDeletionConfirmed, type DeletionBlock } from '../../api/deletion.ts'
 import { CLUSTER_NAME_LABEL, STATE_ANNOTATION, type VirtualCluster } from '../../api/virtual-cluster.ts'
+import { toStateId } from '../../api/ids.ts'
+import { Coalesced } from '../../replicas/coalesced.ts'
 import { keyOf, type StateRegistry } from '../../state/registry.ts'
 import type { ClassCatalog } from '../classes/catalog.ts'
 import { isInInstallationNamespace, isProtected } from './protection.ts'
@@ -24,8 +26,17 @@ const DISCOVERY_LAG_MS = 1000
 export interface DeletionContext {
   readonly host: Client
   readonly classes: Pick<ClassCatalog, 'informer'>
-  readonly states: Pick<StateRegistry, 'tombstones'>
+  readonly states: Pick<StateRegistry, 'hasTombstone'>
+  readonly crd: Coalesced<KubeObject>
   readonly log: Log
+}
+
+/** The CRD of VirtualClusters is large, so concurrent deletions share a read that starts after all of them. */
+export function createCrdReader(host: Client): Coalesced<KubeObject> {
+  const { virtualclusters, customresourcedefinitions } = resources
+  return new Coalesced(() =>
+    host.get(customresourcedefinitions, `${virtualclusters.resource}.${virtualclusters.group}`),
+  )
 }
 
 /**
@@ -46,17 +57,19 @@ export async function reviewDeletion(context: DeletionContext, object: VirtualCl
 }
 
 async function findReason(
-  { host, classes, states }: DeletionContext,
+  context: DeletionContext,
   object: VirtualCluster,
 ): Promise<DeletionBlock['reason'] | undefined> {
+  const { host, classes, states } = context
   const { metadata, status } = object
+  const id = metadata.annotations?.[STATE_ANNOTATION]
   // A purge that has started cannot be undone.
-  if (states.tombstones.some(({ id }) => id === metadata.annotations?.[STATE_ANNOTATION])) return undefined
+  if (id !== undefined && states.hasTombstone(toStateId(id))) return undefined
   if (!isDeletionConfirmed(metadata)) {
     const recorded = status?.deletionBlocked?.reason
     // The evidence of an accident can disappear during its repair.
     if (recorded !== undefined && recorded !== 'Protected') return recorded
-    if (await wasCrdDeleted(host, metadata)) return 'CrdDeleted'
+    if (await wasCrdDeleted(context, metadata)) return 'CrdDeleted'
     if (isInInstallationNamespace(object) && (await wasNamespaceDeleted(host, metadata))) return 'NamespaceDeleted'
   }
   return isProtected(object, classes) ? 'Protected' : undefined
@@ -90,12 +103,11 @@ export async function wasNamespaceDeleted(host: Client, object: ObjectMeta): Pro
   }
 }
 
-async function wasCrdDeleted(host: Client, object: ObjectMeta): Promise<boolean> {
+async function wasCrdDeleted({ host, crd }: DeletionContext, object: ObjectMeta): Promise<boolean> {
   // The Cluster API provider deletes the VirtualCluster of a deleted control plane.
   if (object.labels?.[CLUSTER_NAME_LABEL] !== undefined && (await isTerminating(host, kinds.controlPlanes))) return true
-  const { virtualclusters, customresourcedefinitions: crds } = resources
-  if (host.namespaces !== undefined) return isTerminating(host, virtualclusters)
-  return wasDeletedWith((await host.get(crds, `${virtualclusters.resource}.${virtualclusters.group}`)).metadata, object)
+  if (host.namespaces !== undefined) return isTerminating(host, resources.virtualclusters)
+  return wasDeletedWith((await crd.run()).metadata, object)
 }
 
 /** For a CRD that the manager may not read: discovery lists no verb `create` for a CRD that is being deleted. */

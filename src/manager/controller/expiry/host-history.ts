@@ -7,6 +7,7 @@ import { formatDocsLink } from '../../../build/links.ts'
 import type { Clock } from '../../../client/clock.ts'
 import type { Client, Informer } from '../../../client/contract.ts'
 import { ignoreNotFound } from '../../../client/errors.ts'
+import { listAll } from '../../../client/list-all.ts'
 import { resources } from '../../../client/resources.ts'
 import type { Log } from '../../../controllers/contract.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
@@ -51,11 +52,11 @@ export class HostHistory {
 
   constructor(options: HostHistoryOptions) {
     this.#options = options
-    options.entries.follow((key, value) => {
-      if (key === COUNTER_KEY) this.#counter = Number(value ?? 0)
-      if (key === RESTORED_KEY) this.restoreNoticedAt = Number(value ?? 0)
-      if (key === DOUBTFUL_KEY) this.#doubtful = parseJson(value ?? '{}') as Record<string, string>
-    })
+    const follow = (key: string, read: (value: string | undefined) => void): void =>
+      options.entries.follow((changed, value) => changed === key && read(value), key)
+    follow(COUNTER_KEY, (value) => (this.#counter = Number(value ?? 0)))
+    follow(RESTORED_KEY, (value) => (this.restoreNoticedAt = Number(value ?? 0)))
+    follow(DOUBTFUL_KEY, (value) => (this.#doubtful = parseJson(value ?? '{}') as Record<string, string>))
   }
 
   /** One replica at a time records the history. A start counts as a change, because no manager may have been running. */
@@ -109,7 +110,7 @@ export class HostHistory {
   async #recordRestore(onHost: number): Promise<void> {
     const { host, namespace, entries, log } = this.#options
     // The cache may be from before the restore.
-    const { items } = await host.list<VirtualCluster>(resources.virtualclusters)
+    const items = await listAll<VirtualCluster>(host, resources.virtualclusters)
     const expiring = items.filter(({ spec }) => parseTtl(spec.ttl) !== undefined)
     await entries.write([
       [DOUBTFUL_KEY, JSON.stringify(Object.fromEntries(expiring.map((one) => [one.metadata.uid!, formatExpiry(one)])))],

@@ -30,7 +30,7 @@ export class UptimeCounter {
     this.#clock = clock
     entries.follow((key, value) => {
       if (key === KEY && value !== undefined) this.#stored = parseJson(value) as { counter: string; ms: number }
-    })
+    }, KEY)
   }
 
   /** Continues the count, and stores it if that is due. */

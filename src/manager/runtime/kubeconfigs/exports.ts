@@ -5,6 +5,7 @@
 import { every, type Clock } from '../../../client/clock.ts'
 import type { Client, Informer } from '../../../client/contract.ts'
 import { ignoreNotFound } from '../../../client/errors.ts'
+import { listAll } from '../../../client/list-all.ts'
 import { resources } from '../../../client/resources.ts'
 import { hasDueToken, renewTokens } from '../../../cluster/authentication/kubeconfig-tokens.ts'
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
@@ -128,7 +129,7 @@ export class KubeconfigExports {
 
   /** Does not use the cache, because no reconciliation follows. */
   async deleteAll(owner: Owner): Promise<void> {
-    const { items } = await this.#options.host.list(resources.secrets, { labelSelector: EXPORT_LABEL })
+    const items = await listAll(this.#options.host, resources.secrets, { labelSelector: EXPORT_LABEL })
     await this.#delete(items.filter((secret) => readOwner(secret) === formatKey(owner)))
   }
 

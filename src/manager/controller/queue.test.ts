@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as yieldToOthers } from 'node:timers/promises'
+import { createFairQueue } from '../../client/fair-queue.ts'
+import { ReconcileQueue } from './queue.ts'
+
+function startQueue(t, { count, metadata = {}, clock = { steady: () => 0 }, reconcile }) {
+  const queue = new ReconcileQueue({ queue: createFairQueue(), clock, runIfHeld: (_, work) => work(t.signal) })
+  for (let i = 0; i < count; i++) queue.add({ namespace: 'team', name: `t-${i}` })
+  queue.start(2, { reconciler: { reconcile }, virtualClusters: { get: () => ({ metadata }) } })
+  t.after(() => queue.close())
+}
+
+test('ReconcileQueue lets other work run between reconciliations that need no I/O', async (t) => {
+  let count = 0
+  startQueue(t, { count: 1000, clock: { steady: () => count }, reconcile: async () => void count++ })
+  await yieldToOthers()
+  assert.ok(count > 0 && count < 50, `${count}`)
+})
+
+test('ReconcileQueue occupies a worker with a deletion only until its purge starts', async (t) => {
+  const purges = []
+  const reconcile = (_object, _signal, onPurge) => new Promise(() => purges.push(onPurge))
+  startQueue(t, { count: 10, metadata: { deletionTimestamp: '2030-01-01T00:00:00Z' }, reconcile })
+  await yieldToOthers()
+  assert.equal(purges.length, 2)
+  purges[0]()
+  await yieldToOthers()
+  assert.equal(purges.length, 3)
+})
