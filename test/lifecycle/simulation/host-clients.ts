@@ -22,7 +22,7 @@ export function createClient(process: Process) {
   const { host, loop } = world
   return {
     list: ({ resource }: Resource) =>
-      process.call('host', () => ({ items: resource === SLICES ? host.listSlices() : [] })),
+      process.call('host', () => ({ metadata: {}, items: resource === SLICES ? host.listSlices() : [] })),
     get: ({ resource }: Resource, name: string) =>
       process.call('host', () => {
         const spec = INSTALLED.get(resource)

@@ -62,7 +62,8 @@ export async function startReplica(process: Process, name: string): Promise<Repl
   const runtimes = new Runtimes()
   const shards = new HeldShards({ clock, log, signal: new AbortController().signal })
   const runIfHeld = shards.run.bind(shards)
-  const queue = new ReconcileQueue({ queue: createFairQueue({ clock }), clock, log, runIfHeld })
+  // Simulated time passes within one real tick, and would use up the queue's time budget.
+  const queue = new ReconcileQueue({ queue: createFairQueue({ clock }), clock: { steady: () => 0 }, log, runIfHeld })
   const ports = new ApiPorts(fake({ registry, isShared: true, announce: ignore }))
   ports.router.listen = async () => true
   const ownership = {
