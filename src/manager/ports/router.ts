@@ -14,6 +14,8 @@ import { callPeer, spliceToPeer, TCP_OPTIONS, type PeerAddress } from './peer-li
 /** A control plane, or the endpoint of a sleeping one. */
 export interface RouteTarget {
   readonly endpoint: { readonly host: string; readonly port: number }
+  /** Whether a connection would start the control plane or load its data. @default false */
+  readonly isDormant?: boolean
   /** Moves an unread connection to another process, out of the router's control. */
   readonly adopt?: ((socket: Socket) => void) | undefined
   readonly connections: Pick<ProxiedConnections, 'accept'> & Partial<ProxiedConnections>
@@ -43,8 +45,8 @@ export interface RouterOptions {
 const MAX_WAIT_MS = 30_000
 /** A waiting connection checks its route at least this often. */
 const RETRY_INTERVAL_MS = 250
-/** The part of each event-loop tick in which connections are passed on. */
-const TICK_BUDGET_MS = 10
+/** The part of each event-loop tick in which connections may start control planes. */
+const TICK_BUDGET_MS = 20
 const PEER_TIMEOUTS = { connectMs: 1000, responseMs: 3000 } as const
 /** The holder refuses before the sender's timeout, and the sender asks again. */
 const MAX_PEER_WAIT_MS = 2000
@@ -200,14 +202,17 @@ export class Router {
 
   async #serve(socket: Socket, cluster: string): Promise<void> {
     this.#track(socket)
-    // The first connection of a cluster starts its API server, and all clients return at once after a restart.
-    for (let full = this.#budget.waitIfExhausted(); full !== undefined; full = this.#budget.waitIfExhausted())
-      await full
     const request = { type: 'forward', cluster, client: socket.remoteAddress ?? '', from: this.#options.id } as const
     for (const deadline = performance.now() + MAX_WAIT_MS; !socket.destroyed && performance.now() < deadline;) {
       const route = this.#options.route(cluster)
       if (route.to === 'nowhere') break
-      if (route.to === 'local') return this.#serveLocally(socket, route.plane)
+      if (route.to === 'local') {
+        // A connection starts a dormant API server, and the clients of all clusters return at once after a restart.
+        const full = route.plane.isDormant === true ? this.#budget.waitIfExhausted() : undefined
+        if (full === undefined) return this.#serveLocally(socket, route.plane)
+        await full
+        continue
+      }
       if (route.to === 'peer') {
         this.#forwarded.set(socket, undefined)
         const upstream = await callPeer(route.peer, request, PEER_TIMEOUTS)
