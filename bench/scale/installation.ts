@@ -147,7 +147,11 @@ export class Installation implements AsyncDisposable {
     const { ports } = await this.#host.get(resources.endpointslices, `${name}-ipv4`, at)
     const tlsServerName = new URL(connection.server).hostname
     const tenant = new HttpsClient({ ...connection, server: `https://127.0.0.1:${ports[0].port}`, tlsServerName })
-    await work(tenant).finally(() => tenant.close())
+    try {
+      await work(tenant)
+    } finally {
+      await tenant.close()
+    }
   }
 
   async #scrape(): Promise<string> {
