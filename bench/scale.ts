@@ -1,7 +1,7 @@
 /**
  * Compares a large installation with a small one: the manager's CPU time per virtual cluster for creation, a class change, a
  * restart and deletion, and the longest block of its event loop. A tenth of the clusters have pods. The manager has its
- * default settings, and the host runs in another process.
+ * default settings and a memory limit of 4 GiB, and the host runs in another process.
  *
  * It listens on every API server port, so other clusters on this machine should not run at the same time.
  *

@@ -9,6 +9,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { Semaphore } from '../../src/machinery/semaphore.ts'
 import type { VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
+import { buildHeapFlags, GROWTH_FLAG, MALLOC_ENV } from '../../src/serving/heap.ts'
 import { MANAGER_IP } from '../../test/support/addressed.ts'
 import { eventually } from '../../test/support/eventually.ts'
 import { freePort } from '../../test/support/processes.ts'
@@ -25,6 +26,7 @@ export interface Cost {
 }
 
 const CLUSTERS_PER_CLUSTER_WITH_PODS = 10
+const MEMORY_LIMIT_GIB = 4
 const PODS_PER_CLUSTER = 2
 const CONCURRENT_REQUESTS = 32
 const TIMEOUT_MS = 1_800_000
@@ -57,7 +59,10 @@ export class Installation implements AsyncDisposable {
     await this.#run(`cluster --store memory --nodes ${nodes} --write-kubeconfig ${this.#kubeconfig}`)
     const host = new HttpsClient(parseKubeconfig(readFileSync(this.#kubeconfig, 'utf8')))
     this.#host = this.#cleanup.adopt(host, () => host.close())
-    this.#cli.launch = ['--import', join(import.meta.dirname, 'observer.ts'), this.#cli.bin]
+    // These are the settings that the manager gives itself in a pod with this limit.
+    const heapFlags = [...buildHeapFlags(MEMORY_LIMIT_GIB * 2 ** 30), GROWTH_FLAG]
+    Object.assign(this.#cli.env, MALLOC_ENV)
+    this.#cli.launch = [...heapFlags, '--import', join(import.meta.dirname, 'observer.ts'), this.#cli.bin]
     this.#metricsPort = await freePort()
     await this.#startManager()
     await host.create(resources.namespaces, { metadata: { name: at.namespace } })
@@ -137,7 +142,7 @@ export class Installation implements AsyncDisposable {
   async #startManager(): Promise<void> {
     const files = `--kubeconfig ${this.#kubeconfig} --data-dir ${join(this.#cli.home, 'data')}`
     const addresses = `--address 127.0.0.1 --advertise-address ${MANAGER_IP} --metrics-port ${this.#metricsPort}`
-    this.#manager = await this.#run(`manager ${files} ${addresses}`)
+    this.#manager = await this.#run(`manager ${files} ${addresses} --memory-limit ${MEMORY_LIMIT_GIB}Gi`)
   }
 
   async #use(name: string, work: (tenant: HttpsClient) => Promise<void>): Promise<void> {

@@ -46,10 +46,10 @@ const MIN_HEAP_BYTES = 64 * MIB
 const MAX_SEMI_SPACE_MIB = 32
 const MIN_SEMI_SPACE_MIB = 4
 /** By default V8 lets garbage grow the old generation to four times its live size. */
-const GROWTH_FLAG = '--heap-growing-percent=30'
+export const GROWTH_FLAG = '--heap-growing-percent=30'
 
 /** With a fixed threshold, glibc returns each large buffer to the system instead of keeping its memory for the next one. */
-const MALLOC_ENV = { MALLOC_MMAP_THRESHOLD_: String(128 << 10) }
+export const MALLOC_ENV = { MALLOC_MMAP_THRESHOLD_: String(128 << 10) }
 
 /** Returns V8's heap flags for a memory limit in bytes. */
 export function buildHeapFlags(limit: number): string[] {
