@@ -298,6 +298,8 @@ export class Manager {
       this.#options.tracksHostHistory === true
         ? new HostHistory({ ...this.#options, host: this.#host, namespace, entries, virtualClusters: informer })
         : undefined
+    // This and several later steps each read all virtual clusters.
+    await yieldToOthers()
     const states = await StateRegistry.open({
       entries,
       listStoredIds: () => storage.listStoredIds(),
@@ -332,7 +334,6 @@ export class Manager {
       void this.#activator.deleteAbandoned(isGone, signal)
       return clearStaleEndpoints(startup, this.#services, namespace, signal, selects)
     }
-    // Each of the next steps reads all virtual clusters.
     await yieldToOthers()
     warnAboutOrphans(startup, onHost)
     await yieldToOthers()

@@ -13,6 +13,8 @@ export interface PeriodicTask {
   run(): Promise<void>
 }
 
+const CHECKS_PER_TICK = 1000
+
 export class MaintenanceScheduler {
   readonly #tasks = new Set<PeriodicTask>()
   readonly #log: Log
@@ -44,8 +46,10 @@ export class MaintenanceScheduler {
   }
 
   async #round(now: number): Promise<void> {
+    let checked = 0
     for (const task of this.#tasks) {
-      if (task.due > now) continue
+      if (++checked % CHECKS_PER_TICK === 0) await yieldToOthers()
+      if (!this.#tasks.has(task) || task.due > now) continue
       const { name, cluster } = task
       try {
         await task.run()
