@@ -104,7 +104,7 @@ for (const [name, read] of Object.entries(FIGURES))
     name,
     value: percentile(current.map(read), 0.5),
     unit: 'ms',
-    reference: percentile(earlier.map(read), 0.5),
+    comparison: `against ${percentile(earlier.map(read), 0.5).toFixed(1)} ms`,
   })
 const ratios = current.map((cost, round) => total(cost) / total(earlier[round]!))
 report({

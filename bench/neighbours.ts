@@ -66,9 +66,10 @@ const { alone, packed, auto, forwarded } = await interleave<string, Round>(
   ROUNDS,
 )
 
+/** A neighbour only adds work. */
 const control = { min: 0.85 }
-compareP99('single gets, beside a busy tenant on auto', auto!, 'single', { goal: 2 })
-compareP99('single gets, beside a forwarded busy tenant on auto', forwarded!, 'single', { goal: 2 })
+compareP99('single gets, beside a busy tenant on auto', auto!, 'single', { goal: 2, control })
+compareP99('single gets, beside a forwarded busy tenant on auto', forwarded!, 'single', { goal: 2, control })
 compareP99('single gets, beside a busy packed tenant', packed!, 'single')
 compareP99('16 gets at once, beside a busy packed tenant', packed!, 'concurrent', { goal: 3 })
 compareP99('a dedicated tenant, beside a busy packed tenant', packed!, 'apart')

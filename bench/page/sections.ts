@@ -17,14 +17,14 @@ export const SECTIONS: readonly Section[] = [
     title: 'API server',
     commands: ['bench/go-client.ts'],
     method:
-      'The reference is kube-apiserver 1.37.1 with etcd. A client-go program with 16 workers creates 2,000 pods on a fresh server\nwithout controllers, patches their status and lists them. Each figure is the median of three starts.',
+      'The reference is kube-apiserver 1.37.1 with etcd. A client-go program with 16 workers creates 2,000 pods, patches their status and lists them 16 times,\nwithout controllers. Fresh is the first pass after a start, and warm the third. Plan with warm for a server that keeps running.',
     reference: 'kube-apiserver',
     hasPlot: true,
   },
   {
-    title: 'API server under longer load',
-    commands: ['bench/server.ts --only real,sqlite --idle 0'],
-    method: 'A Node client sends 16 requests at a time to the same two servers.',
+    title: 'Other requests to the API server',
+    commands: ['bench/server.ts'],
+    method: 'A Node client sends 16 requests at a time to the same two servers, which hold 3,000 pods.',
     reference: 'kube-apiserver',
   },
   {
@@ -39,17 +39,31 @@ export const SECTIONS: readonly Section[] = [
     title: 'Real control plane as host',
     commands: ['bench/real.ts'],
     method:
-      'The host is kube-apiserver with etcd, the controller manager, the scheduler and simulated nodes, and has half of the cores.\nThe same pods are created directly on the host, through the tenants, and as the floor: the translated pods without a syncer. CPU time covers the\nwhole life of a pod. The cases run one after another, so a change in the speed of the machine distorts their ratios. A syncer only adds work:\na rate or latency ratio below 1 results from such a change, and is not a gain.',
-    reference: 'Reference',
+      'Each burst gets a new host: kube-apiserver, etcd, the controller manager and the scheduler on half of the cores, with 100 simulated nodes.\nDirect bursts run without a manager. CPU per pod covers its start and its deletion. A syncer only adds work, so a rate or latency ratio below 1 rejects the run.',
+    reference: 'Directly on the host',
     hasPlot: true,
   },
   {
     title: 'Noisy neighbours',
-    commands: ['bench/pods.ts greedy', 'bench/neighbours.ts'],
+    commands: ['bench/neighbours.ts'],
     method:
-      'Nine tenants start one pod after another while a tenth starts 2,000. The gets are timed\nwhile a neighbour serves 64 connections of mixed requests with 10 MB lists. The bare echo process shows what sharing the cores with that load costs any program.\nOn two cores these tail latencies vary severalfold between runs. An echo ratio below 1 means that the machine was noisy, and that the ratios of the gets are too favourable.',
+      "A quiet tenant's gets are timed while a neighbour serves 64 connections with 10 MB lists, packed or after `engine: auto` has moved it. The forwarded\ncase copies that traffic through the manager, as for a pod. The bare echo process shows what sharing the cores with that load costs any program.",
     reference: 'Alone',
     hasPlot: true,
+  },
+  {
+    title: 'Pod starts beside a busy tenant',
+    commands: ['bench/pods.ts greedy'],
+    method: 'Quiet tenants start one pod after another while a neighbour starts 2,000.',
+    reference: 'Reference',
+    hasPlot: true,
+  },
+  {
+    title: 'Large installation',
+    commands: ['bench/scale.ts'],
+    method:
+      'A manager with the heap settings of a 4 GiB pod creates, reconfigures, restarts and deletes 10,000 and 1,000 virtual clusters, a tenth of them with pods.',
+    reference: '1,000 clusters',
   },
   {
     title: 'Packed control planes',
@@ -78,7 +92,8 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'Replicas',
     commands: ['bench/replicas.ts'],
-    method: "Three replicas on PostgreSQL do the same work as one manager. The database's CPU time is not counted.",
+    method:
+      "One manager and three replicas on PostgreSQL do the same work, each with a new host and database. The database's CPU time is not counted.\nAs a control, the replicas together cannot use less CPU than one manager.",
     reference: 'One manager',
   },
   {

@@ -30,15 +30,14 @@ export function renderSizing(figures: readonly Figure[]): string {
   const read = (item: keyof typeof MEMORY_FIGURES): number =>
     getMedian(figures.find(({ name }) => name === MEMORY_FIGURES[item])!.values)
   const rows = INSTALLATIONS.map(({ clusters, replicas }) => {
-    const pods = clusters * PODS_PER_CLUSTER
     const held = clusters / Math.max(1, replicas - 1)
-    const kib = held * (read('cluster') + read('firstUse')) + pods * read('pod')
+    const kib = held * (read('cluster') + read('firstUse') + PODS_PER_CLUSTER * read('pod'))
     return `| ${format(clusters)} | ${replicas} | ${((read('manager') + kib / 1024) / 1024).toFixed(1)} GiB |`
   })
   return `## Sizing
 
-This table is **calculated** from the [memory per object](#manager), for ${PODS_PER_CLUSTER} pods per virtual cluster. Of several replicas, one is down, and each
-counts all pods. Add the [budget for tenants' data](../operations/sizing.md#choose-the-managers-resources).
+This table is **calculated** from the [memory per object](#manager), for ${PODS_PER_CLUSTER} pods per virtual cluster. Of several replicas, one is down.
+Some features make a replica [watch all pods](../limitations.md#with-several-replicas), which needs more. Add the [budget for tenants' data](../operations/sizing.md#choose-the-managers-resources).
 
 | Virtual clusters | Replicas | Memory of each replica |
 |---:|---:|---:|
