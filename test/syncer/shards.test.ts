@@ -200,6 +200,16 @@ suite('shards', () => {
     await eventually('the endpoint is withdrawn', async () => !(await isSynced()))
   })
 
+  test('a syncer that is denied the pods of other shards reports that, and watches them once it may', async () => {
+    const syncer = await startSyncer()
+    gateway.fault = (request) => (request === 'GET /api/v1/pods' ? { code: 403 } : undefined)
+    await assert
+      .rejects(syncer.watchAllPods(), /RBAC permissions for Pod/)
+      .finally(() => (gateway.fault = () => undefined))
+    await syncer.watchAllPods()
+    assert.ok(namesOf(syncer.allHostPods.list()).includes('other'))
+  })
+
   test('the younger holder of a host name withdraws, although its own cache shows it late', async () => {
     gateway.late = 500
     await second.holdShards([2])

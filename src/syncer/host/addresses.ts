@@ -149,7 +149,7 @@ export class HostAddressBook {
   /** The addresses in `nodes` of {@link current}. */
   #opened: ReadonlySet<string> = new Set()
   #hasWarned = false
-  #ready: Promise<void> | undefined
+  #hasAllPods = false
   readonly #stops: (() => void)[] = []
 
   constructor(options: HostAddressBookOptions) {
@@ -157,8 +157,11 @@ export class HostAddressBook {
   }
 
   /** Resolves when {@link current} reflects all pods. */
-  ready(): Promise<void> {
-    return (this.#ready ??= this.#options.pods.ready().then(() => this.#refresh()))
+  async ready(): Promise<void> {
+    if (!this.#hasAllPods) await this.#options.pods.ready()
+    if (this.#hasAllPods) return
+    this.#hasAllPods = true
+    this.#refresh()
   }
 
   get current(): HostAddresses {

@@ -20,20 +20,24 @@ export function createAllPods(client: Client, host: { readonly Pod: PodInformer 
 class AllPods implements Informer<Pod> {
   readonly #own: Informer<Pod>
   /** Has the replica's own pods too, so that a pod is in it throughout a move. */
-  readonly #reduced: Informer<Pod>
+  readonly #reduced: Informer<Pod> & OptionalInformer
 
   constructor(client: Client, own: Informer<Pod>) {
     const selection = { labelSelector: MANAGED_SELECTOR, unmanaged: true, transform: keepAddresses }
     this.#own = own
-    this.#reduced = new OptionalInformer(client, resources.pods, selection) as Informer as Informer<Pod>
+    this.#reduced = new OptionalInformer(client, resources.pods, selection) as Informer<Pod> & OptionalInformer
   }
 
-  ready(): Promise<void> {
-    return this.#reduced.ready()
+  /** Rejects while the host denies the watch, because an empty cache would make every address look unused. */
+  async ready(): Promise<void> {
+    const reduced = this.#reduced
+    if (reduced.missing !== undefined) await reduced.refresh()
+    await reduced.ready()
+    if (reduced.missing !== undefined) throw new Error(`cannot watch the pods of other replicas: ${reduced.missing}`)
   }
 
   get synced(): boolean {
-    return this.#reduced.synced
+    return this.#reduced.missing === undefined && this.#reduced.synced
   }
 
   get(namespace: string, name: string): Pod | undefined {
