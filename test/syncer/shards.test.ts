@@ -13,6 +13,7 @@ import { Syncer } from '../../src/syncer/syncer.ts'
 import { at, podOf, startChain, type Chain } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 import { Gateway } from '../support/gateway.ts'
+import { storageClassOf, VolumeUser } from '../support/volumes.ts'
 
 const LABEL = 'tenantry.dev/shard'
 const SHARD = 5
@@ -208,6 +209,28 @@ suite('shards', () => {
       .finally(() => (gateway.fault = () => undefined))
     await syncer.watchAllPods()
     assert.ok(namesOf(syncer.allHostPods.list()).includes('other'))
+  })
+
+  test('a volume whose data is lost stays Failed while the syncer lists the claims of another shard', async (t) => {
+    const { client } = chain.tenant
+    await chain.host.client.create(resources.storageclasses, { ...storageClassOf('fast'), reclaimPolicy: 'Retain' })
+    await eventually('the class is mirrored', () => client.get(resources.storageclasses, 'fast'))
+    const user = new VolumeUser(client, chain.host.client)
+    const { volume, hostVolume } = await user.retain('lost')
+    const { namespace, name } = (await chain.host.client.get(resources.persistentvolumes, hostVolume)).spec.claimRef
+    await chain.host.client.delete(resources.persistentvolumeclaims, name, { namespace })
+    await user.reachesPhase(volume, 'Failed')
+
+    const listed = Promise.withResolvers<void>()
+    t.after(() => listed.resolve())
+    gateway.hold = (request) => (request === 'GET /api/v1/persistentvolumeclaims' ? listed.promise : undefined)
+    const takeover = second.holdShards([4])
+    await second.add(tenant)
+    await eventually('the initial sync is complete', () => [...second.known()].length === 1)
+    await second.settled(chain.uid)
+    assert.equal((await client.get(resources.persistentvolumes, volume)).status.phase, 'Failed')
+    listed.resolve()
+    await takeover
   })
 
   test('the younger holder of a host name withdraws, although its own cache shows it late', async () => {

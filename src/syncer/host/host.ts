@@ -238,6 +238,11 @@ export class Host {
     return this.whyUnavailable(kind) === undefined && this.informers[kind].synced
   }
 
+  /** Whether a watched kind is still being listed. On a replica, that recurs whenever it takes a shard over. */
+  isListing(kind: HostKind): boolean {
+    return !this.informers[kind].synced && this.watchedKinds.includes(kind)
+  }
+
   /** Returns the objects that route traffic to an address. The kind's descriptor must have `addresses`. */
   listByAddress(kind: SyncedKind, address: string): KubeObject[] {
     return this.informers[kind].byIndex(BY_ADDRESS, address)

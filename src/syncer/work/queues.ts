@@ -203,6 +203,11 @@ export class Queues {
     this.#add(this.#queues.up, session.tenant.uid, `PersistentVolume/${name}`, { what: 'volume', session, name })
   }
 
+  /** @param delay milliseconds */
+  addVolumeAfter(session: Session, name: string, delay: number): void {
+    this.#queues.up.addAfter(session.tenant.uid, `PersistentVolume/${name}`, { what: 'volume', session, name }, delay)
+  }
+
   addNode(session: Session, name: string): void {
     this.#add(this.#queues.up, session.tenant.uid, `Node/${name}`, { what: 'node', session, name })
   }

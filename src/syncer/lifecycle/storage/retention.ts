@@ -50,6 +50,8 @@ export interface RetentionOptions {
 }
 
 const DATA_LOST = 'The host no longer stores the data of this volume. Delete the volume to free its quota.'
+/** The phase of a retained volume depends on whether the host has its claim, which a cache shows only once it is listed. */
+const LISTING_RETRY_MS = 1000
 
 export class Retention {
   readonly #options: RetentionOptions
@@ -115,6 +117,7 @@ export class Retention {
     try {
       if (!isMirrored(volume)) await syncImportedContent(session, volume)
       else if (!isKept(session, volume)) await deleteVolume(session, volume)
+      else if (host.isListing(kind)) queues.addVolumeAfter(session, name, LISTING_RETRY_MS)
       else if (host.isCacheAuthoritative(kind) && session.storage.listByVolume(kind, name).length === 0) {
         this.#options.recordWarning(session, volume, 'NotSynced', DATA_LOST)
         await setPhase(session, volume, 'Failed', DATA_LOST)
