@@ -233,6 +233,24 @@ suite('shards', () => {
     await takeover
   })
 
+  test('a purge right after a takeover deletes the kinds that only single tenants have', async () => {
+    const { client } = chain.host
+    await second.watchFor({
+      uid: 'neighbour',
+      ...at,
+      name: 'neighbour',
+      rules: { ...second.rules, deviceClasses: ['gpu'] },
+    })
+    const labels = { 'tenantry.dev/managed-by': 'tenantry', 'tenantry.dev/cluster-uid': 'gone', [LABEL]: '3' }
+    await client.create(resources.resourceclaims, { metadata: { name: 'gpu', labels }, spec: { devices: {} } }, at)
+    const takenOver = Promise.withResolvers<void>()
+    gateway.hold = (request) => (request.endsWith('/resourceclaims') ? takenOver.promise : undefined)
+    await second.holdShards([3])
+    takenOver.resolve()
+    await second.purge('gone')
+    assert.deepEqual((await client.list(resources.resourceclaims, at)).items, [])
+  })
+
   test('the younger holder of a host name withdraws, although its own cache shows it late', async () => {
     gateway.late = 500
     await second.holdShards([2])

@@ -9,6 +9,8 @@ import type { HooksOf } from '../lifecycle/hooks.ts'
 
 /** Initial delay before the host is listed again while the caches are behind it. */
 const INITIAL_RETRY_DELAY_MS = 100
+/** A kind that the host fails to list, such as one whose conversion webhook is down, delays a purge this long. */
+const MAX_LISTING_WAIT_MS = 5000
 
 type ObjectsOf = (kind: HostKind) => readonly KubeObject[]
 
@@ -32,6 +34,7 @@ export class Purger {
   async purge(uid: string, signal?: AbortSignal): Promise<void> {
     /** Uids of the objects whose deletion has been requested and may still be in progress. */
     const requested = new Set<string>()
+    if (this.#host.shards !== undefined) await this.#waitForLists()
     for (let retries = 0; ; retries++) {
       const pause = computeBackoffMs(retries, INITIAL_RETRY_DELAY_MS, 10_000)
       signal?.throwIfAborted()
@@ -58,6 +61,15 @@ export class Purger {
       await this.#delete(uid, (kind) => left.get(kind)!, requested)
       await sleep(pause, undefined, { ref: false })
     }
+  }
+
+  /** A takeover does not wait for the kinds of single tenants, so their caches may still lack the shard. */
+  async #waitForLists(): Promise<void> {
+    const lists = this.#all
+      .filter((kind) => this.#host.isListing(kind))
+      .map((kind) => this.#host.informers[kind].ready())
+    if (lists.length > 0)
+      await Promise.race([Promise.allSettled(lists), sleep(MAX_LISTING_WAIT_MS, undefined, { ref: false })])
   }
 
   async #delete(uid: string, objectsOf: ObjectsOf, requested: Set<string>): Promise<void> {
