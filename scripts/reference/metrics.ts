@@ -55,7 +55,7 @@ export function ofProcess(): readonly Metric[] {
   registerEngineMetrics(registry, () => 0)
   registerAdmissionMetrics(registry, () => assert.fail('only names are read'))
   budgetMetrics(registry, () => assert.fail('only names are read'))
-  registerReplicaMetrics(registry, () => assert.fail('only names are read'))
+  registerReplicaMetrics(registry, assert.fail, assert.fail)
   registerJobMetrics(registry)
   registerTrafficMetrics(registry)
   registerQuarantineMetrics(registry, () => [])

@@ -286,7 +286,11 @@ export function createManager({
       if (typeof store === 'string')
         return new SoleManager({ ...common, store: runtime.store, endsAtRestore: store !== 'memory' })
       const replica = new Replica({ ...common, onPeerGone, database: store.backend, advertised: advertised[0], pod })
-      registerReplicaMetrics(runtime.registry, () => replica)
+      registerReplicaMetrics(
+        runtime.registry,
+        () => replica,
+        () => manager.syncer,
+      )
       return replica
     },
     incoming: join(dataDir, INCOMING_DIRECTORY),

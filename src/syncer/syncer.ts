@@ -129,6 +129,11 @@ export class Syncer {
     return this.#engine.holdShards(shards)
   }
 
+  /** The number of failed attempts to add the shard label to an existing host object. */
+  get shardLabelFailures(): number {
+    return this.#engine.shardLabelFailures
+  }
+
   /** Resolves when {@link allHostPods} and {@link hostAddresses} reflect the pods of all shards. */
   watchAllPods(): Promise<void> {
     return this.#engine.hostContext.watchAllPods()

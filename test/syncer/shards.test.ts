@@ -284,4 +284,17 @@ suite('shards', () => {
     assert.deepEqual(second.shards!.addLabel({ metadata: { labels } }).metadata.labels, { ...labels, [LABEL]: '5' })
     assert.deepEqual(second.shards!.addLabel(record), record)
   })
+
+  test('a syncer counts the labels that the host rejects', async (t) => {
+    const metadata = { ...holderOf(chain.uid).metadata, name: 'unlabelled' }
+    delete metadata.labels[LABEL]
+    const patch = 'PATCH /api/v1/namespaces/default/configmaps/unlabelled'
+    gateway.fault = (request) => (request === patch ? { code: 403 } : undefined)
+    t.after(() => (gateway.fault = () => undefined))
+    assert.equal(second.shardLabelFailures, 0)
+    // The syncer would delete an object that the tenant does not have.
+    second.remove(chain.uid)
+    await chain.host.client.create(resources.configmaps, { metadata }, at)
+    await eventually('the failure is counted', () => second.holdShards([]).then(() => second.shardLabelFailures === 1))
+  })
 })

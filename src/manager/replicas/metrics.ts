@@ -1,8 +1,9 @@
 /** The metrics of a replica. They are read at each scrape. */
 import type { Registry } from '../../apiserver/metrics/registry.ts'
+import type { Syncer } from '../../syncer/syncer.ts'
 import type { Replica } from './replica.ts'
 
-export function registerReplicaMetrics(registry: Registry, getReplica: () => Replica): void {
+export function registerReplicaMetrics(registry: Registry, getReplica: () => Replica, getSyncer: () => Syncer): void {
   const gauge = (name: string, help: string, read: (replica: Replica) => number | boolean): void =>
     void registry.gauge({ name, help: `${help} Only with PostgreSQL.` }, () => Number(read(getReplica())))
   gauge('tenantry_replicas', 'Replicas that share the database.', ({ membership }) => membership.view.members.size)
@@ -21,5 +22,12 @@ export function registerReplicaMetrics(registry: Registry, getReplica: () => Rep
     'tenantry_replica_forwarded_connections',
     'Open connections that this replica forwards to another.',
     ({ router }) => router.forwardedConnections,
+  )
+  registry.counter(
+    {
+      name: 'tenantry_replica_shard_label_failures_total',
+      help: 'Failed attempts to add the shard label to a host object, which all replicas then cache. Only with PostgreSQL.',
+    },
+    () => getSyncer().shardLabelFailures,
   )
 }

@@ -209,6 +209,10 @@ export class Engine {
     void this.#labeller?.run()
   }
 
+  get shardLabelFailures(): number {
+    return this.#labeller?.failureCount ?? 0
+  }
+
   countHeldBack(uid: string, minAgeMs: number): number {
     return [...this.#pending.listHeldBack(uid, minAgeMs)].filter(isTenantObject).length
   }

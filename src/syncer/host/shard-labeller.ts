@@ -6,6 +6,8 @@ import type { Host, HostKind } from './host.ts'
 import type { HostShards } from './shards.ts'
 
 export class ShardLabeller {
+  /** The patches that have failed. */
+  failureCount = 0
   readonly #host: Host
   readonly #shards: HostShards
   readonly #onError: (error: unknown) => void
@@ -50,8 +52,9 @@ export class ShardLabeller {
         await this.#host.patch(this.#host.resource(kind, cluster), object, 'merge', { metadata })
       } catch (error) {
         if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) continue
-        if (!(error instanceof StatusError) || error.code === 429 || error.code >= 500) throw error
         if (this.#shards.findHeld(cluster) === undefined) continue
+        this.failureCount++
+        if (!(error instanceof StatusError) || error.code === 429 || error.code >= 500) throw error
         this.#rejected.add(object)
         rejection ??= error
       }
