@@ -22,6 +22,7 @@ import { findChildByTitle } from '../../test/support/process-title.ts'
 import { deploy } from '../pod-target.ts'
 import { pause, readRss } from '../report.ts'
 import type { Costs } from './costs.ts'
+import { evictFieldSets } from './field-sets.ts'
 import { buildPod } from './pod.ts'
 
 const at = { namespace: 'default' }
@@ -41,6 +42,7 @@ StoredRange.prototype.committed = function (this: StoredRange, transaction: Tran
  * for a moment, so the result is the least of several.
  */
 async function kept(): Promise<number> {
+  evictFieldSets()
   let leastBytes = Infinity
   for (let i = 0; i < 6; i++) {
     await pause(20)
