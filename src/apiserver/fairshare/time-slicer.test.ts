@@ -101,39 +101,31 @@ describe('TimeSlicer', () => {
       assert.ok(finishedAt < 80, `the scan ended after ${finishedAt} ms`)
     })
 
-  test('heavy background work yields only while another tenant is active', async () => {
-    const loop = new Loop(1)
-    /** Whether the last of three pieces has to wait. */
-    const waits = async (id: string, inFlight = 64): Promise<boolean> => {
-      const pauses = [0, 1, 2].map(() => {
-        const pause = loop.timeSlicer.follow(id, inFlight)
-        if (pause === undefined) loop.now += 1
-        return pause
-      })
+  test('heavy background work takes short slices even while no other tenant is active', async () => {
+    const loop = new Loop(0.5, 0.15)
+    /** Returns how many of three steps start without waiting. */
+    const countImmediate = async (inFlight: number): Promise<number> => {
+      let count = 0
+      for (let i = 0; i < 3; i++) {
+        if (loop.timeSlicer.follow('a', inFlight) !== undefined) continue
+        count++
+        loop.now += 0.2
+      }
       while (await loop.poll()) loop.now += 0.1
-      return pauses[2] !== undefined
+      return count
     }
-    await loop.work('big', 1, 0.1)
-    assert.equal(await waits('big'), false, 'with its own requests')
-    assert.equal(loop.timeSlicer.follow('small', 1), undefined)
-    assert.equal(await waits('big'), true, 'with a light tenant')
-    assert.equal(await waits('big', 1), true, 'between two waves')
-    loop.now += 100
-    assert.equal(await waits('other'), false)
-    assert.equal(await waits('big'), false, 'with another heavy tenant')
-    await loop.work('small', 1, 0.1)
-    await loop.work('big', 1, 0.1)
-    assert.equal(await waits('big'), true, 'with requests of other tenants')
+    assert.equal(await countImmediate(1), 3, 'with little in flight')
+    assert.equal(await countImmediate(64), 1, 'with much in flight')
+    assert.equal(await countImmediate(1), 1, 'between two waves')
     loop.now += 1000
-    await loop.work('small', 1, 0.1)
-    assert.equal(await waits('big', 1), false, 'with little again')
+    assert.equal(await countImmediate(1), 3, 'with little again')
   })
 
   /**
    * Runs a backlog of background steps for 200 ms, and returns their start times. Each light tenant takes a step every
-   * `everyMs`, and the event loop is otherwise idle.
+   * `everyMs` within `during`, and the event loop is otherwise idle.
    */
-  async function runBacklog({ lights = 9, everyMs = 5, stepMs = 1 }): Promise<number[]> {
+  async function runBacklog({ lights = 9, everyMs = 5, stepMs = 1, during = [0, 200] }): Promise<number[]> {
     const loop = new Loop(0.5, 0.15, 20)
     const starts: number[] = []
     void settle().then(async () => {
@@ -144,8 +136,8 @@ describe('TimeSlicer', () => {
         loop.now += stepMs
       }
     })
-    for (let due = 0; loop.now < 200; loop.now += 0.02) {
-      if (loop.now >= due) {
+    for (let due = during[0]!; loop.now < 200; loop.now += 0.02) {
+      if (loop.now >= due && due <= during[1]!) {
         for (let i = 0; i < lights; i++) assert.equal(loop.timeSlicer.follow(`light-${i}`, 1), undefined)
         due = loop.now + everyMs
       }
@@ -155,8 +147,17 @@ describe('TimeSlicer', () => {
   }
 
   test('a busy tenant does not get the gaps between the steps of light tenants', async () => {
-    const { length } = await runBacklog({})
-    assert.ok(length >= 8 && length <= 20, `${length} steps`)
+    const { length } = (await runBacklog({})).filter((at) => at >= 100)
+    assert.ok(length >= 4 && length <= 10, `${length} steps`)
+  })
+
+  test("a busy tenant pauses for the steps of a light tenant's occasional pod, and then continues", async () => {
+    const starts = await runBacklog({ lights: 1, during: [100, 122] })
+    assert.deepEqual(
+      starts.filter((at) => at > 101 && at < 130),
+      [],
+    )
+    assert.ok(starts.length >= 135, `${starts.length} steps`)
   })
 
   test('a backlog of requests yields to light tenants, but not to its own background work', async () => {
@@ -175,9 +176,11 @@ describe('TimeSlicer', () => {
     assert.ok((await runRequests('busy')) < 9)
   })
 
-  test('a single light tenant reserves only its own share', async () => {
-    const { length } = await runBacklog({ lights: 1 })
-    assert.ok(length >= 55 && length <= 100, `${length} steps`)
+  test('a steady stream of one light tenant reserves only its own share', async () => {
+    const starts = await runBacklog({ lights: 1 })
+    assert.ok(starts.find((at) => at > 5)! < 65, 'the first pause ends')
+    const { length } = starts.filter((at) => at >= 100)
+    assert.ok(length >= 28 && length <= 50, `${length} steps in the second half`)
   })
 
   test('a busy tenant gets the time that light tenants leave for longer than a gap', async () => {

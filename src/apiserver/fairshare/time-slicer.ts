@@ -6,7 +6,8 @@
  * Work calls {@link TimeSlicer.enter} when it starts and between its steps. The time until the next call, or until the
  * work needs the event loop again, is charged to its tenant. Unattributed time (sockets, garbage collection) results
  * from attributed work, so it is charged to the tenant that used the most, up to the same amount again. While several
- * tenants are active, slices are shorter, so that I/O is polled sooner. An idle tenant has no state and no timer.
+ * tenants are active or one has much background work, slices are shorter, so that I/O is polled sooner and commits stay
+ * small. An idle tenant has no state and no timer.
  *
  * A round with nothing to do repays a slice of debt, so a busy tenant gets all the time that others leave, except while
  * that time is reserved: see {@link Reservations}.
@@ -16,7 +17,7 @@ import { Reservations } from './reservations.ts'
 export interface TimeSlicerOptions {
   /** Milliseconds that a tenant may run between two I/O polls. @default 0.5 */
   readonly slice?: number
-  /** The slice in milliseconds while several tenants are active. @default 0.15, at most `slice` */
+  /** The slice in milliseconds while several tenants are active or one is busy. @default 0.15, at most `slice` */
   readonly shared?: number
   /**
    * Milliseconds per second by which a tenant may exceed its slice without penalty, because garbage collection and
@@ -141,7 +142,7 @@ export class TimeSlicer {
   #ending = false
   /** The tenant that was active last. */
   #last = ''
-  #met = -Infinity
+  /** The time until which slices are short. */
   #together = -Infinity
   /** Milliseconds that each tenant gets in this round. */
   #slice: number
@@ -188,7 +189,7 @@ export class TimeSlicer {
     }
     const first = hasTurn || (tenant.urgent.length === 0 && (urgent || tenant.ordinary.length === 0))
     // Forgiven time is not charged, but it still counts towards the slice, so that I/O polls are not delayed.
-    if (first && tenant.spent < this.#slice && tenant.used < this.#slice && now < this.#until) {
+    if (first && this.#mayRun(tenant, now) && tenant.used < this.#slice && now < this.#until) {
       this.#user = tenant
       this.#onTurn?.(id)
       return undefined
@@ -202,8 +203,8 @@ export class TimeSlicer {
   /**
    * Like {@link enter}, for work that results from a tenant's requests: its controllers and the syncing of its pods. A
    * tenant with a few tasks in flight continues immediately. A tenant with thousands would lengthen every event-loop
-   * tick, and syncing any tenant's pod takes ten ticks. Its work therefore waits, but only while other tenants send
-   * requests or have little in flight, because long ticks are more efficient: more work shares a commit.
+   * tick, and syncing any tenant's pod takes ten ticks. Its work therefore waits for short slices, even while no other
+   * tenant is active: work that has started cannot be held back, and a pod that arrives later would wait for all of it.
    * @param inFlight the tenant's in-flight tasks of this kind, including this one
    */
   follow(id: string, inFlight: number): Promise<void> | undefined {
@@ -214,7 +215,7 @@ export class TimeSlicer {
       this.#reservations.add(id, now)
       return undefined
     }
-    if (now >= (id === this.#last ? this.#together : this.#met + TOGETHER)) return undefined
+    this.#together = now + TOGETHER
     if (!this.#open) this.#start()
     return this.#requestSlice(id, false, this.#clock())
   }
@@ -232,7 +233,6 @@ export class TimeSlicer {
 
   /** Records that a tenant is active. */
   #meet(id: string, now: number): void {
-    this.#met = now
     if (id === this.#last) return
     if (this.#last !== '') {
       this.#together = now + TOGETHER
@@ -349,7 +349,7 @@ export class TimeSlicer {
   readonly #step = (): void => {
     const now = this.#clock()
     this.#charge(now)
-    const next = now < this.#until ? this.#next() : undefined
+    const next = now < this.#until ? this.#next(now) : undefined
     if (next === undefined) {
       this.#until = Infinity
       this.#later(this.#round)
@@ -366,8 +366,12 @@ export class TimeSlicer {
   }
 
   /** The next tenant in the round. */
-  #next(): Tenant | undefined {
-    for (const tenant of this.#row) if (tenant.spent < this.#slice) return tenant
+  #next(now: number): Tenant | undefined {
+    for (const tenant of this.#row) if (this.#mayRun(tenant, now)) return tenant
     return undefined
+  }
+
+  #mayRun({ id, spent }: Tenant, now: number): boolean {
+    return spent < this.#slice && !(this.#isBusy(id, now) && this.#reservations.pausesBusyTenants(now))
   }
 }
