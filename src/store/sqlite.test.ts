@@ -38,6 +38,19 @@ function count(file: string, table: string): unknown {
 }
 
 describe('sqliteStore', () => {
+  it('keeps the log small under load, so that no checkpoint delays the commits for long', async () => {
+    const file = newFile()
+    const store = await sqliteStore({ file })
+    try {
+      const range = await store.open('a')
+      for (let i = 0; i < 40; i++) await range.write([put(`g/r/${i}`, 'x'.repeat(256 << 10))])
+      const { size } = statSync(`${file}-wal`)
+      assert.ok(size < 4 << 20, `the log has ${size} bytes`)
+    } finally {
+      await store.close()
+    }
+  })
+
   it('switches to a worker thread under load without losing writes', async () => {
     const file = newFile()
     let store = await sqliteStore({ file, loopCommits: 1 })

@@ -13,7 +13,10 @@ export interface SqliteOptions extends StoreOptions {
    * The maximum size of the file in bytes, without its log. Writes beyond it fail with code `full`. @default no limit
    */
   readonly maxBytes?: number
-  /** The size of the write-ahead log, in bytes, that forces a checkpoint even under load. @default 32 MiB */
+  /**
+   * The size of the write-ahead log, in bytes, that forces a checkpoint even under load. The commits of all keyspaces wait
+   * for a checkpoint, and its duration grows with the log. @default 4 MiB
+   */
   readonly maxLogBytes?: number
   /**
    * Up to this many commits per second run on the event loop and block it. The first time that the rate is exceeded,
@@ -44,7 +47,7 @@ export async function sqliteBackend(options: SqliteOptions): Promise<Backend> {
     {
       file: resolve(options.file),
       maxBytes: options.maxBytes,
-      maxLogBytes: options.maxLogBytes ?? 32 << 20,
+      maxLogBytes: options.maxLogBytes ?? 4 << 20,
       essentialKeyspace: options.essentialKeyspace,
     },
     options.loopCommits ?? 0,
