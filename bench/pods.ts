@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createCluster, createVirtualCluster, type TestVirtualCluster } from '../src/index.ts'
-import { GREEDY_SCENARIOS, measureGreedy } from './neighbours/greedy.ts'
+import { GREEDY_PARTS, QUIET_TENANTS, type GreedySetup } from './neighbours/greedy.ts'
 import { PodTarget, waitForServiceAccount } from './pod-target.ts'
 import { cpuSince, mean, pause, percentile, report } from './report.ts'
 
@@ -126,6 +126,14 @@ async function burst(count: number, over: number): Promise<void> {
   })
 }
 
+async function greedy(part: string, measure: (setup: GreedySetup) => Promise<void>): Promise<void> {
+  const quiet = await tenants(QUIET_TENANTS, part)
+  let count = 0
+  const createTenant = async () => (await tenants(1, `${part}-busy-${count++}`))[0]!
+  await measure({ host: host.client, quiet: quiet.map(({ client }) => client), createTenant })
+  await dispose(quiet)
+}
+
 const parts = process.argv.length > 2 ? process.argv.slice(2) : ['steady', 'burst', 'greedy']
 const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-bench-'))
 const host = await createCluster({ store: 'sqlite', dataDir, nodes: 100 })
@@ -138,10 +146,8 @@ try {
     await burst(2000, 1)
     await burst(10_000, 100)
   }
-  for (const scenario of GREEDY_SCENARIOS) {
-    if (parts.includes('greedy') || parts.includes(scenario.part))
-      await measureGreedy(scenario, (prefix) => tenants(10, prefix))
-  }
+  for (const [part, measure] of Object.entries(GREEDY_PARTS))
+    if (parts.includes('greedy') || parts.includes(part)) await greedy(part, measure)
 } finally {
   await host[Symbol.asyncDispose]()
   rmSync(dataDir, { recursive: true, force: true })

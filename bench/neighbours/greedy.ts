@@ -1,157 +1,163 @@
-/** Measures how much a tenant that starts 2,000 pods delays the pods of nine quiet tenants. */
+/** Measures how much a tenant that starts 2,000 pods delays the pods of nine quiet tenants, and what yielding costs it. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { resources, type TestVirtualCluster } from '../../src/index.ts'
+import { resources, type Client, type TestVirtualCluster } from '../../src/index.ts'
 import { deploy, PodTarget } from '../pod-target.ts'
-import { format, mean, pause, publish, report, type Result } from '../report.ts'
+import { compare, compareWithItself, mean, pause } from '../report.ts'
+import { interleave } from '../rounds.ts'
 
-const GREEDY_PODS = 2000
-/** The pods that each quiet tenant creates in one round. */
-const QUIET_PODS = 10
-/** The pause between two pods of the paced scenario, and the length of its rounds without load. */
+const BUSY_PODS = 2000
+export const QUIET_TENANTS = 9
+/** The pods that each quiet tenant creates one after another. All of them start within one burst. */
+const SEQUENCE_PODS = 20
+/** The pause between two lone pods. */
 const PACE_MS = 100
-const PACED_ROUND_MS = 2000
+/** How long lone pods are created without a burst. */
+const ALONE_MS = 3000
+/** A burst has time for only about 50 lone pods, and their start times have a long tail. */
+const LONE_ROUNDS = 5
+/** The pause for the events and deletions of the previous case. */
+const SETTLE_MS = 500
 
-export interface GreedyScenario {
-  /** The argument that selects only this scenario. */
-  readonly part: string
-  /** The row of the benchmark page. */
-  readonly name: string
-  readonly goal?: Result['goal']
-  /** Several, where the quiet tenants need only the first second of each. */
-  readonly bursts: number
-  startPods(tenant: TestVirtualCluster): Promise<unknown>
-  /** Creates the pods of the quiet tenants. `burst` is absent in a round without load. */
-  runQuiet(targets: readonly PodTarget[], burst?: Promise<unknown>): Promise<unknown>
+export interface GreedySetup {
+  readonly host: Client
+  readonly quiet: readonly Client[]
+  readonly createTenant: () => Promise<TestVirtualCluster>
 }
 
-const GOAL = { sign: '<=', value: 1.3 } as const
-const scaleDeployment = ({ client }: TestVirtualCluster): Promise<void> => deploy(client, GREEDY_PODS)
+/** What one case has measured in one round. Times are means from create to Running. */
+interface Round {
+  readonly tenantMs?: number
+  readonly directMs?: number
+  /** Of the busy tenant. */
+  readonly podsPerSecond?: number
+}
 
-export const GREEDY_SCENARIOS: readonly GreedyScenario[] = [
-  {
-    part: 'greedy-client',
-    name: 'Pod start in nine tenants, beside 2,000 pod creates',
-    goal: GOAL,
-    bursts: 3,
-    startPods: createOverTls,
-    runQuiet: createInSequence,
-  },
-  {
-    part: 'greedy-deployment',
-    name: 'Pod start in nine tenants, beside a Deployment of 2,000',
-    goal: GOAL,
-    bursts: 3,
-    startPods: scaleDeployment,
-    runQuiet: createInSequence,
-  },
-  {
-    part: 'greedy-paced',
-    name: 'Start of a lone pod, beside a Deployment of 2,000',
-    bursts: 1,
-    startPods: scaleDeployment,
-    runQuiet: createPaced,
-  },
-]
+type StartPods = (tenant: TestVirtualCluster) => Promise<unknown>
+
+const startDeployment: StartPods = ({ client }) => deploy(client, BUSY_PODS)
 
 /** 64 requests at once, from another process. */
-function createOverTls({ kubeconfig }: TestVirtualCluster): Promise<unknown> {
-  const child = spawn(process.execPath, [join(import.meta.dirname, '../greedy-client.ts'), String(GREEDY_PODS), '64'], {
+const createOverTls: StartPods = ({ kubeconfig }) => {
+  const child = spawn(process.execPath, [join(import.meta.dirname, '../greedy-client.ts'), String(BUSY_PODS), '64'], {
     stdio: ['pipe', 'inherit', 'inherit'],
   })
   child.stdin.end(kubeconfig)
   return once(child, 'exit')
 }
 
-async function runPod(target: PodTarget): Promise<void> {
+/** By the argument of `pods.ts` that selects the part. */
+export const GREEDY_PARTS: Readonly<Record<string, (setup: GreedySetup) => Promise<void>>> = {
+  'greedy-client': (setup) => compareSequences(setup, '2,000 pod creates', createOverTls),
+  'greedy-deployment': (setup) => compareSequences(setup, 'a Deployment of 2,000', startDeployment),
+  'greedy-paced': compareLonePods,
+}
+
+async function compareSequences(setup: GreedySetup, load: string, startPods: StartPods): Promise<void> {
+  const measure = (): Promise<Round> => measureSequences(setup.quiet)
+  await runBurst(setup, startPods, measure)
+  const { alone, beside } = await interleave({
+    alone: measure,
+    beside: () => runBurst(setup, startPods, measure),
+  })
+  compare({
+    name: `Pod start in nine tenants, beside ${load}`,
+    unit: 'ms',
+    values: beside.map(({ tenantMs }) => tenantMs!),
+    references: alone.map(({ tenantMs }) => tenantMs!),
+    goal: 1.3,
+    // Load only adds work.
+    control: { min: 0.85 },
+  })
+}
+
+async function compareLonePods(setup: GreedySetup): Promise<void> {
+  const measureAlone = (): Promise<Round> => measureLonePods(setup, pause(ALONE_MS))
+  const measureBeside = (): Promise<Round> => runBurst(setup, startDeployment, (end) => measureLonePods(setup, end))
+  const undisturbed = (): Promise<Round> => runBurst(setup, startDeployment, () => Promise.resolve({}))
+  await measureBeside()
+  const rounds = await interleave(
+    { alone: measureAlone, beside: measureBeside, undisturbed, again: measureAlone },
+    LONE_ROUNDS,
+  )
+  const select = (key: keyof Round, subject: keyof typeof rounds, reference: keyof typeof rounds) => ({
+    unit: key === 'podsPerSecond' ? '/s' : 'ms',
+    values: rounds[subject].map((round) => round[key]!),
+    references: rounds[reference].map((round) => round[key]!),
+  })
+  const load = 'beside a Deployment of 2,000'
+  compare({ name: `Start of a lone pod, ${load}`, ...select('tenantMs', 'beside', 'alone'), goal: 2 })
+  compare({ name: `Start of a lone pod directly on the host, ${load}`, ...select('directMs', 'beside', 'alone') })
+  compare({
+    name: 'Pods of that Deployment, beside the lone pods',
+    ...select('podsPerSecond', 'beside', 'undisturbed'),
+  })
+  const { values, references } = select('tenantMs', 'again', 'alone')
+  compareWithItself('start of a lone pod', 'ms', values, references)
+}
+
+/** Runs `measure` while a new tenant starts its pods. `burst` resolves when all of them run. */
+async function runBurst(
+  { createTenant }: GreedySetup,
+  startPods: StartPods,
+  measure: (burst: Promise<unknown>) => Promise<Round>,
+): Promise<Round> {
+  const tenant = await createTenant()
+  const [first, last] = [Promise.withResolvers<void>(), Promise.withResolvers<number>()]
+  const running = new Set<string>()
+  tenant.client.informer(resources.pods, { namespace: 'default' }).onEvent(({ object }) => {
+    first.resolve()
+    if (object['status']?.phase === 'Running' && running.add(object.metadata.name!).size === BUSY_PODS)
+      last.resolve(performance.now())
+  })
+  const started = startPods(tenant)
+  await first.promise
+  const startedAt = performance.now()
+  const result = await measure(last.promise)
+  const [endedAt] = await Promise.all([last.promise, started])
+  await tenant[Symbol.asyncDispose]()
+  await pause(SETTLE_MS)
+  return { ...result, podsPerSecond: (BUSY_PODS * 1000) / (endedAt - startedAt) }
+}
+
+async function runPod(target: PodTarget, since?: number): Promise<void> {
   const count = target.latencies.length + 1
-  await target.create(`quiet-${count}`)
+  await target.create(`quiet-${count}`, since)
   await target.seen(count)
 }
 
+/** Returns the mean milliseconds from create to Running, and deletes the pods. */
+async function finish(targets: readonly PodTarget[]): Promise<number> {
+  await Promise.all(targets.map((target) => target.clear()))
+  await pause(SETTLE_MS)
+  return mean(targets.flatMap(({ latencies }) => latencies))
+}
+
 /** Each tenant creates its next pod as soon as the previous one runs. */
-function createInSequence(targets: readonly PodTarget[]): Promise<unknown> {
-  return Promise.all(
+async function measureSequences(quiet: readonly Client[]): Promise<Round> {
+  const targets = quiet.map((client) => new PodTarget(client))
+  await Promise.all(
     targets.map(async (target) => {
-      for (let i = 0; i < QUIET_PODS; i++) await runPod(target)
+      for (let i = 0; i < SEQUENCE_PODS; i++) await runPod(target)
     }),
   )
+  return { tenantMs: await finish(targets) }
 }
 
-/** The tenants take turns, with pauses, for the whole burst. Without the burst, each pod finds an idle process. */
-async function createPaced(
-  targets: readonly PodTarget[],
-  burst: Promise<unknown> = pause(PACED_ROUND_MS),
-): Promise<void> {
-  const ended = burst.then(() => true)
-  let turn = 0
-  while (!(await Promise.race([ended, pause(PACE_MS)]))) await runPod(targets[turn++ % targets.length]!)
-}
-
-interface Burst {
-  /** Milliseconds from create to Running of the quiet tenants' pods. */
-  readonly beside: readonly number[]
-  readonly alone: readonly number[]
-  readonly seconds: number
-}
-
-/** Measures the quiet tenants before, during and after the burst of the first tenant. */
-async function measureBurst(tenants: readonly TestVirtualCluster[], scenario: GreedyScenario): Promise<Burst> {
-  const [greedy, ...quiet] = tenants as [TestVirtualCluster, ...TestVirtualCluster[]]
-  const pods = greedy.client.informer(resources.pods, { namespace: 'default' })
-  const countRunning = (): number => pods.list('default').filter((pod) => pod['status']?.phase === 'Running').length
-  const measure = async (run: GreedyScenario['runQuiet'], burst?: Promise<unknown>): Promise<number[]> => {
-    const targets = quiet.map(({ client }) => new PodTarget(client))
-    await run(targets, burst)
-    await Promise.all(targets.map((target) => target.clear()))
-    return targets.flatMap(({ latencies }) => latencies)
+/**
+ * Creates one pod at a time, alternately in the next quiet tenant and directly on the host. A pod's time starts when it
+ * is due, because the timer of this process is delayed by the same work as a request from outside.
+ */
+async function measureLonePods({ host, quiet }: GreedySetup, until: Promise<unknown>): Promise<Round> {
+  const direct = new PodTarget(host)
+  const tenants = quiet.map((client) => new PodTarget(client))
+  const ended = until.then(() => true)
+  for (let turn = 0; ; turn++) {
+    const dueAt = performance.now() + PACE_MS
+    if (await Promise.race([ended, pause(PACE_MS)])) break
+    await runPod(turn % 2 === 0 ? tenants[(turn / 2) % tenants.length]! : direct, dueAt)
   }
-  const settle = (): Promise<void> => pause(1000)
-
-  await measure(createInSequence)
-  await settle()
-  const before = await measure(scenario.runQuiet)
-  await settle()
-  const started = performance.now()
-  const burst = scenario.startPods(greedy).then(async () => {
-    while (countRunning() < GREEDY_PODS) await pause(100)
-    return (performance.now() - started) / 1000
-  })
-  while (pods.list('default').length < 20) await pause(5)
-  const beside = await measure(scenario.runQuiet, burst)
-  const seconds = await burst
-  await settle()
-  // A new process gets faster with each round as it warms up.
-  const after = await measure(scenario.runQuiet)
-  return { beside, alone: [...before, ...after], seconds }
-}
-
-/** @param createTenants creates ten virtual clusters whose names start with the prefix */
-export async function measureGreedy(
-  scenario: GreedyScenario,
-  createTenants: (prefix: string) => Promise<readonly TestVirtualCluster[]>,
-): Promise<void> {
-  const bursts: Burst[] = []
-  for (let i = 0; i < scenario.bursts; i++) {
-    const tenants = await createTenants(`${scenario.part}-${i}`)
-    bursts.push(await measureBurst(tenants, scenario))
-    await Promise.all(tenants.map((tenant) => tenant[Symbol.asyncDispose]()))
-  }
-  const { name, goal } = scenario
-  const loaded = mean(bursts.flatMap((burst) => burst.beside))
-  const alone = mean(bursts.flatMap((burst) => burst.alone))
-  report({
-    name: `${name}: loaded / alone`,
-    value: loaded / alone,
-    unit: 'ratio',
-    ...(goal !== undefined && { goal }),
-    comparison: `by burst: ${bursts.map((burst) => format(mean(burst.beside) / mean(burst.alone))).join(', ')}`,
-  })
-  publish({ name, value: loaded, unit: 'ms', reference: alone })
-  report({
-    name: `${name}: pods/s of the busy tenant`,
-    value: GREEDY_PODS / mean(bursts.map((burst) => burst.seconds)),
-    unit: '/s',
-  })
+  const [tenantMs, directMs] = await Promise.all([finish(tenants), finish([direct])])
+  return { tenantMs, directMs }
 }
