@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { FairShare } from '../../src/apiserver/fairshare/fairshare.ts'
 import { createFairQueue } from '../../src/client/fair-queue.ts'
 import type { Client } from '../../src/client/contract.ts'
 import {
@@ -116,6 +117,16 @@ suite('fairness between tenants', () => {
       await syncer.stop()
     }
   }
+
+  test("a tenant's pod reserves its share of the event loop before it is stored, and a host pod does not", async (t) => {
+    const reserve = t.mock.method(FairShare.prototype, 'reserve')
+    const pod = { metadata: { name: 'early' }, spec: { containers: [{ name: 'c', image: 'i' }] } }
+    await host.client.create(resources.pods, pod, { ...at, dryRun: true })
+    assert.equal(reserve.mock.callCount(), 0)
+    await small.client.create(resources.pods, pod, { ...at, dryRun: true })
+    assert.equal(reserve.mock.callCount(), 1)
+    assert.ok(reserve.mock.calls[0]!.arguments[0].includes(small.object.metadata.uid!))
+  })
 
   test('sync to host: a busy tenant does not delay another', async () => {
     for (let i = 0; i < MANY; i++) await greedy.client.create(resources.services, service(`s${i}`), at)

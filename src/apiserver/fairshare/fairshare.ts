@@ -156,6 +156,11 @@ export class FairShare {
     return pause
   }
 
+  /** See {@link TimeSlicer.reserve}. */
+  reserve(cluster: string): void {
+    this.#timeSlicer.reserve(cluster)
+  }
+
   /** Announces work of a cluster that does not wait for a time slice. */
   beginTurn(cluster: string): void {
     this.#options.onTurn?.(cluster)

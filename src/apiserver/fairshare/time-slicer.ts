@@ -210,14 +210,19 @@ export class TimeSlicer {
   follow(id: string, inFlight: number): Promise<void> | undefined {
     const now = this.#clock()
     if (inFlight > FEW) this.#markBusy(id, now)
-    else if (!this.#isBusy(id, now)) {
-      this.#meet(id, now)
-      this.#reservations.add(id, now)
-      return undefined
-    }
+    else if (this.reserve(id)) return undefined
     this.#together = now + TOGETHER
     if (!this.#open) this.#start()
     return this.#requestSlice(id, false, this.#clock())
+  }
+
+  /** Records a step of a tenant's pod or controller, for which busy tenants yield. Returns false if the tenant is busy. */
+  reserve(id: string): boolean {
+    const now = this.#clock()
+    if (this.#isBusy(id, now)) return false
+    this.#meet(id, now)
+    this.#reservations.add(id, now)
+    return true
   }
 
   #markBusy(id: string, now: number): void {

@@ -1,5 +1,6 @@
 /** The resource registry of a cluster's API server, with its admission plugins and review endpoints. */
 import { createApi, type Registry, type Reviewer } from '../../apiserver/registry/api.ts'
+import type { AdmissionPlugin } from '../../apiserver/admission/contract.ts'
 import { defaultPlugins } from '../../apiserver/admission/plugins.ts'
 import type { PodGuard } from '../../apiserver/admission/pod-guard.ts'
 import { QuotaLedger } from '../../apiserver/cluster-quota/ledger.ts'
@@ -50,16 +51,17 @@ interface RegistryParts {
 export function createRegistry(options: ClusterOptions, parts: RegistryParts): Registry {
   const { runtime, mixed = false } = options
   const { range, serviceCidr, authorizer, tokens, bearers, podPolicy, dialer, metrics } = parts
+  const plugins = defaultPlugins({
+    rules: authorizer,
+    storageProtection: true,
+    mixed,
+    dialer,
+    ...(podPolicy.ledger !== undefined && { podGuard: () => podPolicy.guard, ledger: podPolicy.ledger }),
+  }).filter(({ name }) => options.disabledAdmissionPlugins?.includes(name) !== true)
   return createApi({
     range,
     authorizer,
-    plugins: defaultPlugins({
-      rules: authorizer,
-      storageProtection: true,
-      mixed,
-      dialer,
-      ...(podPolicy.ledger !== undefined && { podGuard: () => podPolicy.guard, ledger: podPolicy.ledger }),
-    }).filter(({ name }) => options.disabledAdmissionPlugins?.includes(name) !== true),
+    plugins: options.lazyStart === true ? [...plugins, reserveOnPodWrites(options)] : plugins,
     reviewers: createReviewers(authorizer, bearers, runtime),
     issueToken: (call, account, request) =>
       requestToken(request, {
@@ -79,6 +81,19 @@ export function createRegistry(options: ClusterOptions, parts: RegistryParts): R
     now: runtime.now,
     random: runtime.random,
   })
+}
+
+/**
+ * Reserves a tenant's share of the event loop before a pod is committed. The syncer sees the pod only afterwards, when
+ * a busy tenant has already used the commit's duration to start more work.
+ */
+function reserveOnPodWrites({ runtime, id }: ClusterOptions): AdmissionPlugin {
+  return {
+    name: 'FairShare',
+    handles: (operation, { group, resource }) =>
+      group === '' && resource === 'pods' && (operation === 'CREATE' || operation === 'UPDATE'),
+    validate: () => runtime.fairShare.reserve(id),
+  }
 }
 
 /** Exempts pods on the tenant's own nodes: they never reach the host cluster, which the guard protects. */
