@@ -14,7 +14,7 @@ const SEQUENCE_PODS = 20
 /** The pause between two lone pods. */
 const PACE_MS = 100
 /** How long lone pods are created without a burst. */
-const ALONE_MS = 3000
+const ALONE_MS = 4000
 /** A burst has time for only about 50 lone pods, and their start times have a long tail. */
 const LONE_ROUNDS = 5
 /** The pause for the events and deletions of the previous case. */
@@ -73,14 +73,19 @@ async function compareSequences(setup: GreedySetup, load: string, startPods: Sta
 }
 
 async function compareLonePods(setup: GreedySetup): Promise<void> {
-  const measureAlone = (): Promise<Round> => measureLonePods(setup, pause(ALONE_MS))
-  const measureBeside = (): Promise<Round> => runBurst(setup, startDeployment, (end) => measureLonePods(setup, end))
+  // The pods stay until the end, because a tenant's first pod is slower: it also creates the host namespace.
+  const tenants = setup.quiet.map((client) => new PodTarget(client))
+  const direct = new PodTarget(setup.host)
+  const measureUntil = (end: Promise<unknown>): Promise<Round> => measureLonePods(tenants, direct, end)
+  const measureAlone = (): Promise<Round> => measureUntil(pause(ALONE_MS))
+  const measureBeside = (): Promise<Round> => runBurst(setup, startDeployment, measureUntil)
   const undisturbed = (): Promise<Round> => runBurst(setup, startDeployment, () => Promise.resolve({}))
   await measureBeside()
   const rounds = await interleave(
     { alone: measureAlone, beside: measureBeside, undisturbed, again: measureAlone },
     LONE_ROUNDS,
   )
+  await Promise.all([direct, ...tenants].map((target) => target.clear()))
   const select = (key: keyof Round, subject: keyof typeof rounds, reference: keyof typeof rounds) => ({
     unit: key === 'podsPerSecond' ? '/s' : 'ms',
     values: rounds[subject].map((round) => round[key]!),
@@ -121,17 +126,12 @@ async function runBurst(
   return { ...result, podsPerSecond: (BUSY_PODS * 1000) / (endedAt - startedAt) }
 }
 
-async function runPod(target: PodTarget, since?: number): Promise<void> {
+/** Returns the milliseconds until the pod runs. */
+async function runPod(target: PodTarget, since?: number): Promise<number> {
   const count = target.latencies.length + 1
   await target.create(`quiet-${count}`, since)
   await target.seen(count)
-}
-
-/** Returns the mean milliseconds from create to Running, and deletes the pods. */
-async function finish(targets: readonly PodTarget[]): Promise<number> {
-  await Promise.all(targets.map((target) => target.clear()))
-  await pause(SETTLE_MS)
-  return mean(targets.flatMap(({ latencies }) => latencies))
+  return target.latencies.at(-1)!
 }
 
 /** Each tenant creates its next pod as soon as the previous one runs. */
@@ -142,22 +142,26 @@ async function measureSequences(quiet: readonly Client[]): Promise<Round> {
       for (let i = 0; i < SEQUENCE_PODS; i++) await runPod(target)
     }),
   )
-  return { tenantMs: await finish(targets) }
+  await Promise.all(targets.map((target) => target.clear()))
+  await pause(SETTLE_MS)
+  return { tenantMs: mean(targets.flatMap(({ latencies }) => latencies)) }
 }
 
 /**
  * Creates one pod at a time, alternately in the next quiet tenant and directly on the host. A pod's time starts when it
  * is due, because the timer of this process is delayed by the same work as a request from outside.
  */
-async function measureLonePods({ host, quiet }: GreedySetup, until: Promise<unknown>): Promise<Round> {
-  const direct = new PodTarget(host)
-  const tenants = quiet.map((client) => new PodTarget(client))
+async function measureLonePods(
+  tenants: readonly PodTarget[],
+  direct: PodTarget,
+  until: Promise<unknown>,
+): Promise<Round> {
+  const [inTenants, onHost]: [number[], number[]] = [[], []]
   const ended = until.then(() => true)
-  for (let turn = 0; ; turn++) {
+  for (;;) {
     const dueAt = performance.now() + PACE_MS
-    if (await Promise.race([ended, pause(PACE_MS)])) break
-    await runPod(turn % 2 === 0 ? tenants[(turn / 2) % tenants.length]! : direct, dueAt)
+    if (await Promise.race([ended, pause(PACE_MS)])) return { tenantMs: mean(inTenants), directMs: mean(onHost) }
+    if (onHost.length < inTenants.length) onHost.push(await runPod(direct, dueAt))
+    else inTenants.push(await runPod(tenants[inTenants.length % tenants.length]!, dueAt))
   }
-  const [tenantMs, directMs] = await Promise.all([finish(tenants), finish([direct])])
-  return { tenantMs, directMs }
 }
