@@ -54,8 +54,9 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'Pod starts beside a busy tenant',
     commands: ['bench/pods.ts greedy'],
-    method: 'Quiet tenants start one pod after another while a neighbour starts 2,000.',
-    reference: 'Reference',
+    method:
+      'A neighbour starts 2,000 pods. A lone pod is due every 100 ms, alternately in a quiet tenant and directly on the embedded host, and is timed from that moment.\nThe direct pod shows the share of the host. The rate of the busy tenant is compared with an undisturbed burst.',
+    reference: 'Alone',
     hasPlot: true,
   },
   {
