@@ -30,10 +30,12 @@ suite('a connection to the host that loses requests and responses', () => {
     await gateway.start()
     gateway.cuts = true
     let count = 0
-    gateway.fault = () => {
+    let sliceLists = 0
+    gateway.fault = (request) => {
       count++
-      // The first request fails more often than the client retries by itself.
-      const fault = count <= 6 ? { code: 502 } : faults.find(([each]) => count % each === 0)?.[1]
+      // Two requests of the start fail more often than the client retries by itself.
+      const isDown = count <= 6 || (request.endsWith('/default/endpointslices') && ++sliceLists <= 6)
+      const fault = isDown ? { code: 502 } : faults.find(([each]) => count % each === 0)?.[1]
       if (fault !== undefined) injected.add(fault.code)
       return fault
     }

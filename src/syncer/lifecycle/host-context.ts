@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../client/contract.ts'
 import { exemptWrites } from '../../client/middleware/acting.ts'
+import { retryTransient } from '../../client/retry.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { ClassSyncer } from '../from-host/classes.ts'
 import type { Tenant } from '../types.ts'
@@ -130,7 +131,7 @@ export class HostContext {
       this.#classes.watch(rules),
       this.#hostnames?.ready(),
       ...rules.fromHost.map((rule) => this.#fromHost.sourceOf(rule).ready()),
-      this.#addressBook.refreshApiServers(),
+      retryTransient(() => this.#addressBook.refreshApiServers()),
     ])
   }
 
