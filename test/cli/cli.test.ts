@@ -39,7 +39,7 @@ suite('without a host', () => {
     )
     assert.match(
       stdout,
-      /--engine ENGINE +packed \(in the manager\) or dedicated \(own pod or process\) \(default: packed\)/,
+      /--engine ENGINE +packed \(in the manager\), dedicated \(own pod or process\) or auto .* \(default: packed\)/,
     )
     assert.match(stdout, /Examples:\n {2}tenantry create team-a\n/)
     assert.equal((await cli.run('create --help')).stdout, stdout)
