@@ -186,6 +186,19 @@ suite('shards', () => {
     await eventually('each syncer has one watch of pods', () => listPodWatches().length === 2)
   })
 
+  test('a syncer removes a wrong label that has brought it the object of another holder', async () => {
+    await first.holdShards([1])
+    await chain.run('mislabelled')
+    const body = { metadata: { labels: { [LABEL]: '1' } } }
+    await chain.host.client.patch(resources.pods, 'mislabelled', { type: 'merge', body }, chain.hostAt)
+    // The holder may take the pod for deleted meanwhile. It then deletes it on the host too.
+    await eventually('no pod has the wrong label', async () => {
+      const { items } = await chain.host.client.list(resources.pods, { labelSelector: `${LABEL}=1` })
+      return items.length === 0
+    })
+    first.shards!.release(1)
+  })
+
   test('an endpoint is withdrawn when a pod of another shard gets its address', async () => {
     const [{ client }, address] = [chain.tenant, '192.0.2.10']
     const metadata = { name: 'db', labels: { 'kubernetes.io/service-name': 'db' } }

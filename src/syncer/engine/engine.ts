@@ -286,6 +286,7 @@ export class Engine {
 
   #onHostChange(object: KubeObject, gone: boolean): void {
     this.purger.notifyChange(object)
+    if (!gone && this.host.shards?.isMislabelled(object) === true) void this.#labeller?.run()
     if (!gone) return
     const uid = object.metadata.labels?.[labels.cluster]
     if (uid !== undefined && !this.sessions.has(uid)) this.#options.onUnsyncedDeletion?.(uid)

@@ -1,4 +1,8 @@
-/** Adds the shard label to the host objects that a single manager or an earlier release has written. */
+/**
+ * Adds the shard label to the host objects that a single manager or an earlier release has written. It also removes a wrong
+ * label from the object of another replica, which then sees it again.
+ */
+import type { Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
 import { identityOf, labels } from '../identity.ts'
@@ -42,17 +46,16 @@ export class ShardLabeller {
 
   async #labelAll(): Promise<void> {
     let rejection: StatusError | undefined
-    for (const [kind, object] of this.#listUnlabelled()) {
+    for (const [kind, object] of this.#listDue()) {
       if (this.#isStopped) return
       const cluster = object.metadata.labels![labels.cluster]!
       const shard = this.#shards.findHeld(cluster)
-      if (shard === undefined) continue
-      const metadata = { uid: object.metadata.uid, labels: { [labels.shard]: shard } }
+      if (shard === undefined && !this.#shards.isMislabelled(object)) continue
       try {
-        await this.#host.patch(this.#host.resource(kind, cluster), object, 'merge', { metadata })
+        await this.#setLabel(this.#host.resource(kind, cluster), object, shard)
       } catch (error) {
         if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) continue
-        if (this.#shards.findHeld(cluster) === undefined) continue
+        if (this.#shards.findHeld(cluster) !== shard) continue
         this.failureCount++
         if (!(error instanceof StatusError) || error.code === 429 || error.code >= 500) throw error
         this.#rejected.add(object)
@@ -62,19 +65,33 @@ export class ShardLabeller {
     if (rejection !== undefined) throw rejection
   }
 
+  #setLabel(resource: Resource, object: KubeObject, shard: string | undefined): Promise<KubeObject> {
+    const { namespace, name, uid } = object.metadata
+    const body = { metadata: { uid, labels: { [labels.shard]: shard ?? null } } }
+    if (shard !== undefined) return this.#host.patch(resource, object, 'merge', body)
+    // A former holder is fenced off from the cluster's objects, but a removal can only show an object to more replicas.
+    return this.#host.client.patch(
+      resource,
+      name!,
+      { type: 'merge', body },
+      namespace === undefined ? {} : { namespace },
+    )
+  }
+
   /** Objects without an identity are left alone: they are few, and a host controller may own their labels. */
-  #listUnlabelled(): [HostKind, KubeObject][] {
+  #listDue(): [HostKind, KubeObject][] {
     const shards = new Map<string, string | undefined>()
-    const isUnlabelled = (object: KubeObject): boolean => {
+    const isDue = (object: KubeObject): boolean => {
       const cluster = identityOf(object)?.tenant
       if (cluster === undefined || object.metadata.deletionTimestamp !== undefined) return false
       if (!shards.has(cluster)) shards.set(cluster, this.#shards.findHeld(cluster))
       const shard = shards.get(cluster)
-      return shard !== undefined && object.metadata.labels![labels.shard] !== shard && !this.#rejected.has(object)
+      if (this.#rejected.has(object)) return false
+      return shard === undefined ? this.#shards.isMislabelled(object) : object.metadata.labels![labels.shard] !== shard
     }
     return this.#host.allKinds.flatMap((kind) =>
       (this.#host.informers[kind].list() as KubeObject[])
-        .filter(isUnlabelled)
+        .filter(isDue)
         .map((object): [HostKind, KubeObject] => [kind, object]),
     )
   }

@@ -54,6 +54,13 @@ export class HostShards {
     return this.#held.has(value) ? value : undefined
   }
 
+  /** Whether an edit on the host has hidden an object from the replica that holds its cluster. */
+  isMislabelled({ metadata }: KubeObject): boolean {
+    const value = metadata.labels?.[labels.shard]
+    const shard = value === undefined ? undefined : this.#options.find(metadata.labels![labels.cluster] ?? '')
+    return shard !== undefined && String(shard) !== value
+  }
+
   /** Adds the label to an object or a patch that has the label of a cluster. */
   addLabel<T extends Partial<KubeObject>>(body: T): T {
     const own: StringMap = body.metadata?.labels ?? {}
