@@ -121,6 +121,20 @@ describe('TimeSlicer', () => {
     assert.equal(await countImmediate(1), 3, 'with little again')
   })
 
+  test('the background steps of many light tenants share a budget per tick, and resume in order', async () => {
+    const loop = new Loop()
+    const step = async (id: string): Promise<void> => {
+      const wait = loop.timeSlicer.follow(id, 1)
+      if (wait !== undefined) await wait
+      loop.log.push(id)
+      loop.now += 4
+    }
+    for (const id of 'abcdefgh') void step(id)
+    while (await loop.poll());
+    void step('lone')
+    assert.equal(loop.log.join(' '), 'a b c | d e f | g h | | lone')
+  })
+
   /**
    * Runs a backlog of background steps for 200 ms, and returns their start times. Each light tenant takes a step every
    * `everyMs` within `during`, and the event loop is otherwise idle.
@@ -166,7 +180,8 @@ describe('TimeSlicer', () => {
       const loop = new Loop(0.15)
       void loop.timeSlicer.follow(light, 1)
       for (let i = 0; i < 40; i++) void loop.work('busy', 1, 0.2)
-      while (await loop.poll()) {
+      while (loop.timeSlicer.waiting > 0) {
+        await loop.poll()
         loop.now += 0.005
         if (light !== 'busy') void loop.timeSlicer.follow(light, 1)
       }

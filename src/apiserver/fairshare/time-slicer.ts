@@ -12,6 +12,7 @@
  * A round with nothing to do repays a slice of debt, so a busy tenant gets all the time that others leave, except while
  * that time is reserved: see {@link Reservations}.
  */
+import { LightSteps } from './light-steps.ts'
 import { Reservations } from './reservations.ts'
 
 export interface TimeSlicerOptions {
@@ -134,6 +135,7 @@ export class TimeSlicer {
   /** The time until which each tenant counts as busy. */
   readonly #busy = new Map<string, number>()
   readonly #reservations = new Reservations()
+  readonly #lightSteps: LightSteps
   /** When the previous round started. */
   #checkedAt = 0
   /** Unattributed milliseconds of this round. */
@@ -160,6 +162,12 @@ export class TimeSlicer {
     this.#later = options.later ?? ((run) => void setImmediate(run))
     // A nextTick scheduled from a microtask runs after all microtasks, and the next one after their writes to TLS.
     this.#behind = options.behind ?? ((run) => queueMicrotask(() => process.nextTick(() => process.nextTick(run))))
+    this.#lightSteps = new LightSteps({
+      clock: this.#clock,
+      later: this.#later,
+      behind: this.#behind,
+      onTurn: this.#onTurn,
+    })
   }
 
   /** The work that waits for a time slice. */
@@ -202,15 +210,16 @@ export class TimeSlicer {
 
   /**
    * Like {@link enter}, for work that results from a tenant's requests: its controllers and the syncing of its pods. A
-   * tenant with a few tasks in flight continues immediately. A tenant with thousands would lengthen every event-loop
-   * tick, and syncing any tenant's pod takes ten ticks. Its work therefore waits for short slices, even while no other
-   * tenant is active: work that has started cannot be held back, and a pod that arrives later would wait for all of it.
+   * tenant with a few tasks in flight continues immediately, within the budget of {@link LightSteps}. A tenant with
+   * thousands would lengthen every event-loop tick, and syncing any tenant's pod takes ten ticks. Its work therefore waits
+   * for short slices, even while no other tenant is active: work that has started cannot be held back, and a pod that
+   * arrives later would wait for all of it.
    * @param inFlight the tenant's in-flight tasks of this kind, including this one
    */
   follow(id: string, inFlight: number): Promise<void> | undefined {
     const now = this.#clock()
     if (inFlight > FEW) this.#markBusy(id, now)
-    else if (this.reserve(id)) return undefined
+    else if (this.reserve(id)) return this.#lightSteps.enter(id)
     this.#together = now + TOGETHER
     if (!this.#open) this.#start()
     return this.#requestSlice(id, false, this.#clock())
