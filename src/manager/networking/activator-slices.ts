@@ -11,6 +11,7 @@ import { Semaphore } from '../../machinery/semaphore.ts'
 import { isReason } from '../../machinery/status.ts'
 import { ACTIVATOR_NAME } from '../api/sleep.ts'
 import { INSTALLATION_ANNOTATION } from '../api/virtual-cluster.ts'
+import { Coalesced } from '../replicas/coalesced.ts'
 import { CLUSTER_ANNOTATION } from './host-services.ts'
 import { buildEndpoint, type EndpointSlice } from './installation.ts'
 
@@ -36,6 +37,11 @@ export const isSliceOf = ({ metadata }: KubeObject, service: KubeObject['metadat
 export class ActivatorSlices {
   readonly #options: ActivatorSlicesOptions
   readonly #slices: Informer<EndpointSlice>
+  /** Concurrent deletions share a list that starts after all of them, because it has the slices of all clusters. */
+  readonly #listByCluster = new Coalesced(async () => {
+    const items = await listAll(this.#options.host, resources.endpointslices, { labelSelector: ACTIVATOR_SELECTOR })
+    return Map.groupBy(items, getSliceCluster)
+  })
 
   constructor(options: ActivatorSlicesOptions) {
     this.#options = options
@@ -119,8 +125,8 @@ export class ActivatorSlices {
 
   /** Deletes a cluster's slices, including those that the cache has not seen yet. */
   async purge(cluster: string): Promise<void> {
-    const items = await listAll(this.#options.host, resources.endpointslices, { labelSelector: ACTIVATOR_SELECTOR })
-    for (const slice of items) if (getSliceCluster(slice) === cluster) await this.delete(slice)
+    const slices = await this.#listByCluster.run()
+    for (const slice of slices.get(cluster) ?? []) await this.delete(slice)
   }
 
   /** Deletes the selected slices, unless another manager has rewritten them. Resolves with the first error, if any. */

@@ -40,3 +40,22 @@ test('KubeconfigExports adopts, updates and deletes a stored Secret', async () =
   await exports.deleteAll(owner)
   await assert.rejects(read(), /not found/)
 })
+
+test('KubeconfigExports lists the host once for concurrent deletions, and again for a later one', async (t) => {
+  await using host = await createCluster({ nodes: 0, controllers: 'none' })
+  const at = { namespace: 'default' }
+  for (const name of ['a', 'b', 'c', 'kept']) {
+    const metadata = { name, labels: STORED.labels, annotations: { 'tenantry.dev/kubeconfig-of': `team/${name}` } }
+    await host.client.create(resources.secrets, { metadata }, at)
+  }
+  const list = t.mock.method(host.client, 'list')
+  const exports = new KubeconfigExports({ host: host.client, clock: systemClock, signal: t.signal, enqueue() {} })
+  await Promise.all(['a', 'b'].map((name) => exports.deleteAll({ namespace: 'team', name })))
+  await exports.deleteAll({ namespace: 'team', name: 'c' })
+  assert.equal(list.mock.callCount(), 2)
+  const { items } = await host.client.list(resources.secrets, at)
+  assert.deepEqual(
+    items.map(({ metadata }) => metadata.name),
+    ['kept'],
+  )
+})

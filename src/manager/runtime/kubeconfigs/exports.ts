@@ -12,6 +12,7 @@ import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Owner } from '../../../syncer/host/control-plane-services.ts'
 import { mergeDiff } from '../../../syncer/translate/merge-patch.ts'
+import { Coalesced } from '../../replicas/coalesced.ts'
 import type { ExportedSecret } from './formats.ts'
 
 const EXPORT_LABEL = 'tenantry.dev/exported-kubeconfig'
@@ -43,6 +44,10 @@ const isDue = (secret: KubeObject, now: number): boolean =>
 
 export class KubeconfigExports {
   readonly #options: KubeconfigExportsOptions
+  /** Concurrent deletions share a list that starts after all of them, because it has the Secrets of all clusters. */
+  readonly #listByOwner = new Coalesced(async () =>
+    Map.groupBy(await listAll(this.#options.host, resources.secrets, { labelSelector: EXPORT_LABEL }), readOwner),
+  )
   #informer: Informer | undefined
 
   constructor(options: KubeconfigExportsOptions) {
@@ -129,8 +134,8 @@ export class KubeconfigExports {
 
   /** Does not use the cache, because no reconciliation follows. */
   async deleteAll(owner: Owner): Promise<void> {
-    const items = await listAll(this.#options.host, resources.secrets, { labelSelector: EXPORT_LABEL })
-    await this.#delete(items.filter((secret) => readOwner(secret) === formatKey(owner)))
+    const secrets = await this.#listByOwner.run()
+    await this.#delete(secrets.get(formatKey(owner)) ?? [])
   }
 
   async #delete(secrets: readonly KubeObject[]): Promise<void> {
