@@ -90,3 +90,41 @@ test('ExpiryController follows jumps of both wall clocks, also while it is stopp
   time.jump(HOUR)
   await eventually('no timer is left', async () => timers.size === 0)
 })
+
+test('ExpiryController reads the other clusters only in its periodic scan, not for each new cluster', async () => {
+  let now = 0
+  let timer
+  const after = (delay, run) => {
+    timer = { delay, run }
+    return () => (timer = undefined)
+  }
+  const runTimer = async () => {
+    now += timer.delay
+    timer.run()
+    await new Promise(setImmediate)
+  }
+  let observe
+  const controller = new ExpiryController({
+    host: { create: async () => ({ metadata: { creationTimestamp: new Date(now).toISOString() } }), patch() {} },
+    virtualClusters: { onEvent: (listener) => void (observe = listener) },
+    identity: 'own',
+    uptime: { advance: async () => ({ counter: 'one', offsetMs: 0 }) },
+    classes: { informer: undefined },
+    history: { verify() {}, isDoubtful: ({ metadata }) => void read.add(metadata.name) },
+    clock: { now: () => now, steady: () => now, after },
+    log: silentLog,
+  })
+  const read = new Set()
+  controller.start()
+  for (const name of ['a', 'b', 'c']) {
+    read.clear()
+    const annotations = { [MANAGER_ANNOTATION]: 'own' }
+    const metadata = { ...at, name, uid: name, annotations, creationTimestamp: new Date(0).toISOString() }
+    observe({ type: 'add', object: { metadata, spec: { ttl: '72h' }, status: { phase: 'Running' } } })
+    await runTimer()
+    assert.deepEqual([...read], [name])
+  }
+  read.clear()
+  await runTimer()
+  assert.deepEqual([now, ...read], [10_000, 'a', 'b', 'c'])
+})

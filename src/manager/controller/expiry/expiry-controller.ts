@@ -20,8 +20,8 @@ import { CLOCK_TOLERANCE_MS, decide, isUpToDate, type ClockReading, type Countdo
 import type { HostHistory } from './host-history.ts'
 import type { UptimeCounter } from './uptime.ts'
 
-/** How soon a jump of the wall clock is noticed. */
-const MAX_SLEEP_MS = 10_000
+/** How soon a jump of the wall clock or a changed hold is noticed. */
+const SCAN_INTERVAL_MS = 10_000
 const RETRY_DELAY_MS = 5000
 
 export interface ExpiryControllerOptions {
@@ -49,6 +49,10 @@ export class ExpiryController {
   readonly #recorder: EventRecorder
   /** By uid. */
   readonly #entries = new Map<string, Entry>()
+  /** The entries that need attention before the next scan. A pass between two scans reads only these. */
+  readonly #upcoming = new Set<Entry>()
+  /** When all entries are read again, on the monotonic clock. */
+  #nextScan = -Infinity
   readonly #stopping = new AbortController()
   /** The wall clock minus the monotonic clock, which changes when the wall clock is set. */
   #offset = 0
@@ -86,8 +90,12 @@ export class ExpiryController {
       (status.expiry !== undefined || parseTtl(spec.ttl) !== undefined) &&
       metadata.deletionTimestamp === undefined &&
       metadata.annotations?.[MANAGER_ANNOTATION] === this.#options.identity
-    if (!isTracked) return void this.#entries.delete(uid)
     const entry = this.#entries.get(uid) ?? { object, countdown: undefined, next: 0 }
+    if (!isTracked) {
+      this.#entries.delete(uid)
+      this.#upcoming.delete(entry)
+      return
+    }
     this.#entries.set(uid, entry)
     entry.object = object
     const { countdown } = entry
@@ -98,6 +106,7 @@ export class ExpiryController {
     )
       return
     entry.next = -Infinity
+    this.#upcoming.add(entry)
     this.#schedule(0)
   }
 
@@ -108,8 +117,8 @@ export class ExpiryController {
       this.#working = this.#processDue().then(() => {
         this.#working = undefined
         if (this.#entries.size === 0) return
-        const next = this.#entries.values().reduce((soonest, entry) => Math.min(soonest, entry.next), Infinity)
-        this.#schedule(Math.max(0, Math.min(MAX_SLEEP_MS, Math.ceil(next - this.#options.clock.steady()))))
+        const next = this.#upcoming.values().reduce((soonest, entry) => Math.min(soonest, entry.next), this.#nextScan)
+        this.#schedule(Math.max(0, Math.ceil(next - this.#options.clock.steady())))
       })
     })
   }
@@ -125,13 +134,8 @@ export class ExpiryController {
     const offset = clock.now() - steady
     const hasJumped = Math.abs(offset - this.#offset) > CLOCK_TOLERANCE_MS
     if (hasJumped) this.#offset = offset
-    const due = [...this.#entries.values()].filter(
-      ({ next, countdown, object }) =>
-        hasJumped ||
-        next <= steady ||
-        // A class or a restore can change the hold without a change of the object.
-        (countdown !== undefined && !isUpToDate(countdown, object, this.#explainHold(object))),
-    )
+    if (hasJumped || steady >= this.#nextScan) this.#scan(steady, hasJumped)
+    const due = [...this.#upcoming].filter(({ next }) => next <= steady)
     for (const entry of due) {
       const { object } = entry
       if (this.#stopping.signal.aborted) return
@@ -147,6 +151,18 @@ export class ExpiryController {
         return clock.steady() + RETRY_DELAY_MS
       })
       entry.next = Math.min(entry.next, next)
+      if (entry.next >= this.#nextScan) this.#upcoming.delete(entry)
+    }
+  }
+
+  #scan(steady: number, hasJumped: boolean): void {
+    this.#nextScan = steady + SCAN_INTERVAL_MS
+    for (const entry of this.#entries.values()) {
+      const { countdown, object } = entry
+      // A class or a restore can change the hold without a change of the object.
+      if (hasJumped || (countdown !== undefined && !isUpToDate(countdown, object, this.#explainHold(object))))
+        entry.next = -Infinity
+      if (entry.next < this.#nextScan) this.#upcoming.add(entry)
     }
   }
 
