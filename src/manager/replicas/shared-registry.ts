@@ -4,12 +4,12 @@
  *
  * The rows are those of an ordinary keyspace, which `tenantry migrate-store` copies like any other.
  */
+import { Coalesced } from '../../machinery/coalesced.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
 import type { Connection } from '../../store/postgres/connection.ts'
 import { SETTINGS } from '../../store/postgres/statements.ts'
 import type { EntryChanges, EntryListener, RegistryEntries, Update } from '../state/registry-entries.ts'
 import { REGISTRY_KEYSPACE } from '../state/registry.ts'
-import { Coalesced } from './coalesced.ts'
 
 /** Returns the entries after a revision, and the number of all entries. Parameter: revision. */
 const READ = `
