@@ -8,6 +8,7 @@ import { createVirtualCluster, resources } from '../../src/index.ts'
 import { getShownEngine } from '../../src/manager/api/engine-name.ts'
 import { ChildLauncher } from '../../src/manager/engines/launchers/child/launcher.ts'
 import { AUTO_ENGINE } from '../../src/manager/lifecycle/auto-engine.ts'
+import { MemoryBudget } from '../../src/manager/memory/budget.ts'
 import { keepBusy } from '../support/busy-tenant.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, deploy, ManagedHost, type RunningManager } from '../support/managers.ts'
@@ -85,6 +86,29 @@ suite('spec.engine: auto', () => {
     assert.match(message, /stays packed.*Raise the manager's memory limit, which is 256/)
     await waitForEvent('EngineNotChanged', /memory budget/)
     assert.deepEqual(readMetrics(), ['tenantry_auto_engine_pending_moves 1'])
+    assert.deepEqual((await host.get('own')).status!.engine, { name: 'packed', reason: 'InsufficientMemory' })
+  })
+
+  test('a pause ends the pending move', async () => {
+    await patch({ paused: true })
+    await host.phase('own', 'Paused')
+    await patch({ paused: false })
+    await host.phase('own', 'Running')
+    assert.equal((await readCondition()).reason, 'Quiet')
+    assert.deepEqual(readMetrics(), ['tenantry_auto_engine_pending_moves 0'])
+    await eventually('the pod is synced again', async () => (await host.listSyncedObjects()).length === synced.length)
+    synced = await host.listSyncedObjects()
+  })
+
+  test('a change to dedicated leaves the packed engine serving if the process does not fit', async () => {
+    const { uid } = (await host.get('own')).metadata
+    const plane = manager.manager.controlPlane(uid!)
+    await patch({ engine: 'dedicated' })
+    await waitForEvent('EngineNotChanged', /stays packed until a dedicated one fits.*Raise/)
+    assert.equal((await readCondition()).reason, 'InsufficientMemory')
+    assert.equal(manager.manager.controlPlane(uid!), plane)
+    await patch({ engine: 'auto' })
+    await eventually('the move is withdrawn', async () => (await readCondition())?.reason === 'Quiet')
   })
 
   test('the packed engine serves again after a failed start, and the next attempt waits', async (t) => {
@@ -139,6 +163,16 @@ suite('spec.engine: auto', () => {
     await patch({ paused: false })
     assert.equal(getShownEngine(await host.phase('own', 'Running')), 'auto/packed')
   })
+
+  test('the next manager starts it packed if its process would exceed the memory budget', async (t) => {
+    await keepBusy(tenant, () => sampleUntil('Busy'))
+    t.mock.getter(MemoryBudget.prototype, 'isShort', () => true)
+    await restart()
+    await eventually('the API serves', () => tenant.list(resources.namespaces))
+    await manager.manager.settled(at.namespace, 'own')
+    assert.equal((await readCondition()).reason, 'InsufficientMemory')
+    assert.equal(getShownEngine(await host.phase('own', 'Running')), 'auto/packed')
+  })
 })
 
 test('a large cluster in a memory store moves, and the client of the library follows it', async () => {
@@ -157,4 +191,18 @@ test('a large cluster in a memory store moves, and the client of the library fol
   })
   await client.create(resources.configmaps, { metadata: { name: 'after' } })
   assert.deepEqual((await client.get(resources.configmaps, 'map-0')).data, data)
+
+  const change = async (spec: object, isDone: (status) => boolean) => {
+    await host.client.patch(resources.virtualclusters, 'large', { type: 'merge', body: { spec } }, at)
+    return eventually(`${JSON.stringify(spec)} is applied`, async () => {
+      const { status } = await host.client.get(resources.virtualclusters, 'large', at)
+      return isDone(status) && status
+    })
+  }
+  await change({ engine: 'dedicated' }, ({ engine }) => engine === undefined)
+  await change({ engine: 'auto' }, ({ engine }) => engine !== undefined)
+  await change({ paused: true }, ({ phase }) => phase === 'Paused')
+  const { engine, conditions } = await change({ paused: false }, ({ phase }) => phase === 'Running')
+  assert.deepEqual(engine, { name: 'dedicated', reason: 'Large' })
+  assert.match(conditions.find(({ type }) => type === 'EngineChosen').message, /moves at 128Mi .* return below 64Mi/)
 })

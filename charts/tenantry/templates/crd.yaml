@@ -1124,6 +1124,9 @@ spec:
                         - Large
                         - Kept
                         - Required
+                        - WaitingForPod
+                        - InsufficientMemory
+                        - StartFailed
                       description: Why it was chosen. See the condition EngineChosen.
                 version:
                   type: string

@@ -2,9 +2,13 @@ import type { UpstreamServer } from './kubernetes.ts'
 import { getQuarantineLevel } from './quarantine.ts'
 import type { VirtualCluster } from './virtual-cluster.ts'
 
+/** Whether kube-apiserver or a quarantine rules out the packed engine, whatever `spec.engine` is. */
+export const requiresDedicated = (object: VirtualCluster, server: UpstreamServer | undefined): boolean =>
+  server !== undefined || getQuarantineLevel(object.status?.quarantine) !== 'none'
+
 /** Whether the control plane runs in the manager's process, or may move there at any time. */
 export const mayRunPacked = (object: VirtualCluster, server: UpstreamServer | undefined): boolean =>
-  object.spec.engine !== 'dedicated' && server === undefined && getQuarantineLevel(object.status?.quarantine) === 'none'
+  object.spec.engine !== 'dedicated' && !requiresDedicated(object, server)
 
 /** Returns the version of kube-apiserver that has last served or, until the first start, the one that is requested. */
 export function getShownVersion({ spec, status }: VirtualCluster): string | undefined {

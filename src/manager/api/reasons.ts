@@ -176,7 +176,7 @@ export const EVENT_REASONS = {
   ClassNotApplied: 'The current version of the class cannot be used. See the condition ClassApplied.',
   PodBlocked: 'The pod of a dedicated control plane cannot start. See the condition ControlPlanePod.',
   EngineChanged: '`spec.engine: auto` has moved the control plane. The message gives the engine and the cause.',
-  EngineNotChanged: '`spec.engine: auto` cannot start a dedicated control plane. See the condition EngineChosen.',
+  EngineNotChanged: 'A dedicated control plane cannot start, so the packed one serves. See the condition EngineChosen.',
   VersionNotApplied: 'The API server that `spec.kubernetes` selects cannot run. See the condition VersionApplied.',
   InitFailed: 'A part of `spec.init` cannot be applied. See the condition Initialized.',
   KubeconfigNotWritten:

@@ -3,7 +3,7 @@ import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { HostRules } from '../../syncer/policy/host-rules.ts'
 import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
 import type { WithdrawnRules } from '../../syncer/policy/withdrawn-rules.ts'
-import type { EngineChoice } from './auto-engine.ts'
+import type { EngineStatus } from './auto-engine.ts'
 import type { BackupSpec, BackupStatus } from './backup.ts'
 import type { DeletionBlock } from './deletion.ts'
 import type { DnsSpec, DnsStatus } from './dns.ts'
@@ -199,7 +199,7 @@ export interface VirtualClusterStatus {
   /** The manager replica that serves the cluster: the name of its pod, or else its address. Absent on SQLite. */
   readonly replica?: string
   /** With `spec.engine: auto`: the engine that has last served, and why. */
-  readonly engine?: EngineChoice
+  readonly engine?: EngineStatus
   /** The Kubernetes version, such as `v1.37.1`. */
   readonly version?: string
   /** The kube-apiserver that has last served the cluster. Absent with the own API server. */

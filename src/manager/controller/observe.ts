@@ -61,7 +61,14 @@ export async function observe(
   // A replica of an earlier release leaves the time in the status when it wakes the cluster.
   const recorded = records.stop?.next === 'Asleep' ? records.nextWake : undefined
   const nextWake = spec === undefined ? recorded : computeNextWake(spec.sleep, recorded, records.now)
-  const engine = spec?.engine === 'auto' ? observeEngine(context, runtime, findPreviousEngine(subject)) : undefined
+  const mayResume = (records.stop !== undefined || records.isDrained) && runtime.hasCurrentData && !spec?.paused
+  const engine =
+    spec?.engine === 'auto'
+      ? {
+          ...observeEngine(context, runtime, findPreviousEngine(subject)),
+          stoppedBytes: mayResume ? (await context.storage.measure(state.id)).storedBytes : undefined,
+        }
+      : undefined
   return { ...records, nextWake, orphaned, needsCopy, hasUpload, incident, engine }
 }
 
@@ -80,7 +87,10 @@ export function observeEngine(
 function findPreviousEngine({ object, runtime: { autoEngine, running } }: Subject): EngineChoice {
   const recorded = object.status?.engine
   if (autoEngine !== undefined) return autoEngine.wanted
-  if (recorded !== undefined) return recorded.reason === 'Required' ? PACKED : recorded
+  if (recorded !== undefined) {
+    const { name, reason } = recorded
+    return reason === 'Busy' || reason === 'Large' || reason === 'Kept' ? { name, reason } : PACKED
+  }
   return running?.engine === 'dedicated' ? KEPT : PACKED
 }
 

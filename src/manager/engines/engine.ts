@@ -74,6 +74,8 @@ export interface ControlPlaneSpec {
 }
 
 export interface StartSpec extends ControlPlaneSpec {
+  /** Whether the cluster could run packed, so that its process must stay within the memory budget. @default false */
+  readonly isOptional?: boolean
   readonly proxy: ApiProxy
 }
 
@@ -191,8 +193,8 @@ export interface Engine {
   place(spec: ControlPlaneSpec, current: ControlPlane | undefined): Promise<PodChoice | undefined> | undefined
   /** Begins to get the programs for `ControlPlaneSpec.kubernetes`, and never waits. Yields undefined if a start needs no more. */
   prepare?(version: string): Promise<MissingPrograms | undefined> | undefined
-  /** Returns why a move of a running cluster to this engine would take memory that other clusters need, if it would. */
-  explainCrowding?(stateId: StateId): string | undefined
+  /** Yields why `start` would fail for lack of memory, if it would. See `StartSpec.isOptional`. */
+  explainShortage?(stateId: StateId, isOptional: boolean): Promise<string | undefined>
   /** @throws StaleStateError; RecoveryRequiredError if the data does not fit into memory; the reason of `signal` */
   start(spec: StartSpec, signal: AbortSignal): Promise<ControlPlane>
   /** Deletes the pods of a state that does not run in this engine. It keeps the data, and accepts an unknown id. */

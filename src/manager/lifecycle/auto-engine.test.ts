@@ -63,6 +63,14 @@ test('chooseEngine starts only a large cluster dedicated after a pause or a slee
   assert.deepEqual([BUSY, KEPT, LARGE].map(resume), [PACKED, PACKED, LARGE])
 })
 
+test('chooseEngine judges the size after a pause by the data, which no sample may have seen', () => {
+  const resume = (mib) => (previous) =>
+    chooseEngine({ previous, hasFailed: false, isPinned: false, stoppedBytes: mib * MIB }, true)
+  assert.deepEqual([PACKED, BUSY, KEPT].map(resume(63)), [PACKED, PACKED, PACKED])
+  assert.deepEqual([PACKED, BUSY, KEPT].map(resume(64)), [PACKED, LARGE, LARGE])
+  assert.deepEqual([PACKED, BUSY, KEPT].map(resume(128)), [LARGE, LARGE, LARGE])
+})
+
 test('chooseEngine lets no load move a cluster more than twice in 30 minutes', () => {
   const phase = fc.tuple(
     fc.constantFrom(1 / 6, 1, 2, 31),

@@ -40,9 +40,12 @@ export interface EngineFacts {
   readonly hasFailed: boolean
   /** Whether a move would interrupt a transfer or `spec.init`. */
   readonly isPinned: boolean
+  /** The size of the data after a pause or a sleep, which no sample may have seen. */
+  readonly stoppedBytes?: number | undefined
 }
 
 export const PACKED: EngineChoice = { name: 'packed', reason: 'Quiet' }
+const LARGE: EngineChoice = { name: 'dedicated', reason: 'Large' }
 export const KEPT: EngineChoice = { name: 'dedicated', reason: 'Kept' }
 
 /** @param now on the steady clock */
@@ -64,15 +67,19 @@ export function addSample(history: LoadHistory | undefined, load: Load, now: num
 
 /** @param hasStopped whether a pause or a sleep has ended the load */
 export function chooseEngine(facts: EngineFacts, hasStopped = false): EngineChoice {
-  const { previous, history, hasFailed, isPinned } = facts
-  if (hasFailed || (hasStopped && previous.reason !== 'Large')) return PACKED
+  const { previous, history, hasFailed, isPinned, stoppedBytes = 0 } = facts
+  if (hasFailed) return PACKED
+  if (hasStopped && previous.reason !== 'Large') {
+    if (previous.name === 'dedicated') return stoppedBytes >= AUTO_ENGINE.smallBytes ? LARGE : PACKED
+    return stoppedBytes >= AUTO_ENGINE.largeBytes && !isPinned ? LARGE : PACKED
+  }
   if (history === undefined || isPinned) return previous
   const { storedBytes, heavySamples, quietMs } = history
   if (heavySamples === AUTO_ENGINE.heavySamples)
     return { name: 'dedicated', reason: storedBytes >= AUTO_ENGINE.largeBytes ? 'Large' : 'Busy' }
   if (previous.name === 'packed') return previous
   const isQuiet = quietMs >= AUTO_ENGINE.quietMs && heavySamples === 0
-  if (storedBytes >= AUTO_ENGINE.smallBytes) return isQuiet ? { name: 'dedicated', reason: 'Large' } : previous
+  if (storedBytes >= AUTO_ENGINE.smallBytes) return isQuiet ? LARGE : previous
   if (isQuiet) return PACKED
   return previous.reason === 'Large' ? KEPT : previous
 }

@@ -60,6 +60,14 @@ test('MemoryBudget leaves room for a small cluster and loads everything again, w
   )
 })
 
+test('MemoryBudget finds the same crowding for a cluster that is loaded and for one that is not', () => {
+  const { budget } = createBudget()
+  const judge = () => [100, 250].map((mib) => budget.explainCrowding('a', usage(mib * MIB)) !== undefined)
+  assert.deepEqual(judge(), [false, true])
+  budget.admit(cluster('a'), 'packed', usage(100 * MIB))
+  assert.deepEqual(judge(), [false, true])
+})
+
 test('MemoryBudget makes a cluster wait that does not fit, and wakes it when it does', () => {
   const { budget, review } = createBudget()
   budget.admit(cluster('a'), 'packed', usage(400 * MIB))

@@ -146,10 +146,10 @@ export class MemoryBudget implements Totals {
     return `the data of the virtual cluster needs ${formatBytes(costBytes)} of memory, and the manager has ${formatBytes(freeBytes)} left for it. ${remedy}`
   }
 
-  /** Returns why a child process for a packed cluster would exceed the budget, which rejects the writes of other clusters. */
-  explainCrowding(stateId: string): string | undefined {
+  /** Returns why a child process with data of this size would exceed the budget, which then rejects writes. */
+  explainCrowding(stateId: string, usage: Usage): string | undefined {
     const account = this.#accounts.get(stateId)
-    const totalBytes = this.totalBytes + (account?.costBytes ?? 0) * (COPIES.dedicated - COPIES.packed)
+    const totalBytes = this.totalBytes - (account?.costBytes ?? 0) + computeCostBytes('dedicated', usage)
     if (!this.isShort && totalBytes <= this.#computeUsableBytes(account, 'dedicated') * BUDGET_SHARE) return undefined
     return `its process would exceed the memory budget. Raise the manager's memory limit, which is ${formatBytes(this.memoryLimitBytes)}`
   }

@@ -5,6 +5,7 @@ import { Semaphore } from '../../../machinery/semaphore.ts'
 import type { StateId } from '../../api/ids.ts'
 import { KNOWN_VERSIONS } from '../../api/kubernetes.ts'
 import type { Account } from '../../memory/budget.ts'
+import { RecoveryRequiredError } from '../../state/recovery.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine, EngineTraits, MissingPrograms, StartSpec } from '../engine.ts'
 import type { EngineOptions } from '../options.ts'
 import type { Launcher } from './launcher.ts'
@@ -41,15 +42,22 @@ export class RemoteEngine implements Engine {
   }
 
   /** A pod has memory of its own. */
-  explainCrowding(stateId: StateId): string | undefined {
-    return this.#launcher.isLocal ? this.#options.budget.explainCrowding(stateId) : undefined
+  async explainShortage(stateId: StateId, isOptional: boolean): Promise<string | undefined> {
+    if (!this.#launcher.isLocal) return undefined
+    const { budget, states } = this.#options
+    const usage = await states.measure(stateId)
+    const crowding = isOptional ? budget.explainCrowding(stateId, usage) : undefined
+    return crowding ?? budget.explainShortage(stateId, 'dedicated', usage)
   }
 
-  start(spec: StartSpec, signal: AbortSignal): Promise<ControlPlane> {
+  start({ isOptional = false, ...spec }: StartSpec, signal: AbortSignal): Promise<ControlPlane> {
     const { budget, states } = this.#options
     return this.#starts.take(async () => {
       const usage = await states.measure(spec.stateId, spec.incoming)
       signal.throwIfAborted()
+      const mustFit = isOptional && this.#launcher.isLocal
+      const crowding = mustFit ? budget.explainCrowding(spec.stateId, usage) : undefined
+      if (crowding !== undefined) throw new RecoveryRequiredError('InsufficientMemory', crowding)
       // For a pod, this process has only the syncer's caches, and they cost what the data of a packed cluster costs.
       const local = spec.kubernetes === undefined ? 'dedicated' : 'upstream'
       const account = budget.admit(spec, this.#launcher.isLocal ? local : 'packed', usage)

@@ -161,6 +161,7 @@ async function start(
   const complete = {
     ...spec,
     proxy,
+    isOptional: runtime.autoEngine !== undefined,
     ...(revision > 0 && { seen: { revision, older: mayBeOlder ? 'accept' : 'refuse' } as const }),
     // An API server that has failed to start may have consumed the upload before the previous one starts.
     ...(backup && transfers.hasUpload(runtime.id) && { incoming: backup }),

@@ -37,6 +37,8 @@ export async function drain(
   const stuckBefore = now - (next === 'Serving' ? STUCK_BEFORE_RESUME_MS : STUCK_AFTER_MS)
   if (pods.every(({ metadata }) => Date.parse(metadata.deletionTimestamp ?? '') < stuckBefore)) {
     runtime.isDrained = true
+    // The load that needed a dedicated control plane has ended.
+    runtime.autoEngine &&= { ...runtime.autoEngine, failure: undefined }
     runtime.hasStuckPods = pods.length > 0
     return undefined
   }

@@ -1,15 +1,15 @@
 /** `status.engine` and the condition EngineChosen. */
 import { formatBytes } from '../../../apiserver/registry/store-limit.ts'
-import type { EngineChoice } from '../../api/auto-engine.ts'
+import type { EngineChoice, EngineStatus } from '../../api/auto-engine.ts'
 import type { ConditionUpdate } from '../../api/reasons.ts'
-import { AUTO_ENGINE, PACKED } from '../../lifecycle/auto-engine.ts'
+import { AUTO_ENGINE } from '../../lifecycle/auto-engine.ts'
 import type { Running } from '../cluster-runtime.ts'
 import type { Subject } from '../context.ts'
 
 const CAUSES: Readonly<Record<EngineChoice['reason'], string>> = {
   Quiet: 'because the virtual cluster is neither busy nor large',
   Busy: 'because the virtual cluster has been persistently busy',
-  Large: `because the virtual cluster stores more than ${formatBytes(AUTO_ENGINE.smallBytes)}`,
+  Large: `because the virtual cluster is large; a cluster moves at ${formatBytes(AUTO_ENGINE.largeBytes)} of data and can return below ${formatBytes(AUTO_ENGINE.smallBytes)}`,
   Kept: `until the virtual cluster has been quiet for ${AUTO_ENGINE.quietMs / 60_000} minutes`,
   Required: 'because of spec.kubernetes or a quarantine',
 }
@@ -18,17 +18,23 @@ const CAUSES: Readonly<Record<EngineChoice['reason'], string>> = {
 export function describeEngine(
   { object, runtime }: Subject,
   { engine }: Running,
-): { readonly choice: EngineChoice; readonly condition: ConditionUpdate } | undefined {
+): { readonly choice: EngineStatus; readonly condition: ConditionUpdate } | undefined {
   if (object.spec.engine !== 'auto') return undefined
   const { wanted = { name: 'dedicated', reason: 'Required' }, failure } = runtime.autoEngine ?? {}
   if (failure !== undefined) {
     const message = `the control plane stays packed, because no dedicated one can start: ${failure.cause}. The manager tries again after ${AUTO_ENGINE.retryMs / 60_000} minutes`
-    return { choice: PACKED, condition: ['EngineChosen', 'False', failure.reason, message] }
+    return {
+      choice: { name: 'packed', reason: failure.reason },
+      condition: ['EngineChosen', 'False', failure.reason, message],
+    }
   }
   if (engine !== wanted.name) {
     const message =
       'the control plane stays packed until the pod of a dedicated one is ready; see the condition ControlPlanePod'
-    return { choice: PACKED, condition: ['EngineChosen', 'False', 'WaitingForPod', message] }
+    return {
+      choice: { name: 'packed', reason: 'WaitingForPod' },
+      condition: ['EngineChosen', 'False', 'WaitingForPod', message],
+    }
   }
   const message = `the control plane is ${engine} ${CAUSES[wanted.reason]}`
   return { choice: wanted, condition: ['EngineChosen', 'True', wanted.reason, message] }
