@@ -59,6 +59,7 @@ export function createStorage(process: Process) {
   return {
     listStoredIds: () => process.call('store', () => [...world.keyspaces.keys()] as StateId[]),
     prewarm: () => undefined,
+    measure: () => process.call('store', () => NO_USAGE),
     readIdentity: (id: string) => process.call('store', () => world.keyspaces.get(id) && IDENTITY),
     release: (id: string) => process.call('local', () => release(id)),
     drop: (id: string) =>
