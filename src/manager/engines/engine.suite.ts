@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { setImmediate } from 'node:timers/promises'
 import { HttpsClient } from '../../client/https.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
@@ -114,9 +115,13 @@ export function testEngine(
       ]) {
         assert.equal(await plane.configure({ ...spec, ignoredClients }), 'applied')
         const before = performance.now()
+        await sleep(50)
         await read('first')
+        // The idle time is read at some moment of the call, so each case compares with the bound that a delay cannot break.
+        const earliestMs = performance.now() - before
         const { idleMs } = await plane.activity()
-        assert.equal(idleMs < performance.now() - before, isReset, JSON.stringify(ignoredClients))
+        const isInRange = isReset ? idleMs < performance.now() - before : idleMs >= earliestMs
+        assert.ok(isInRange, `${idleMs} ms with ${JSON.stringify(ignoredClients)}`)
       }
     })
 
