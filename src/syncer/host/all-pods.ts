@@ -1,6 +1,6 @@
 /**
- * The pods of all tenants, for a replica's checks of who has an address. The watch of other replicas' pods starts with the
- * first call of `ready`, so an installation that needs no such check does not pay for it.
+ * The pods of all tenants, for a replica's lookups of the pod that has an address. The watch of other replicas' pods starts
+ * with the first call of `ready`, so an installation that needs no such check does not pay for it.
  */
 import type { Client, Informer, InformerEvent } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'

@@ -20,7 +20,7 @@ import { CLOCK_TOLERANCE_MS, decide, isUpToDate, type ClockReading, type Countdo
 import type { HostHistory } from './host-history.ts'
 import type { UptimeCounter } from './uptime.ts'
 
-/** How soon a jump of the wall clock or a changed hold is noticed. */
+/** The longest delay until the controller detects a jump of the wall clock, or a change in what postpones an expiry. */
 const SCAN_INTERVAL_MS = 10_000
 const RETRY_DELAY_MS = 5000
 
