@@ -13,7 +13,7 @@ import { existsSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildPause, buildShell } from './kubernetes/c-programs.ts'
 import { KUBERNETES_VERSION, kubernetesDir } from '../test/support/kubernetes.ts'
-import { earlyPrograms, goProgram, isProgram } from '../test/support/programs.ts'
+import { earlyPrograms, GO_BUILD_FLAGS, goProgram, isProgram } from '../test/support/programs.ts'
 
 interface Build {
   /** The Go module that pins it, a folder of tools/. @default 'kubernetes' */
@@ -111,7 +111,7 @@ function build(names: readonly string[]): number {
 function compile(name: string, { module = 'kubernetes', pkg, tags = '', cgo = false }: Build, out: string): boolean {
   // Vet would run over every dependency of the suite.
   const how = name.endsWith('.test') ? ['test', '-c', '-vet=off'] : ['build']
-  const go = spawnSync('go', [...how, '-trimpath', '-tags', tags, '-ldflags', LDFLAGS, '-o', out, pkg], {
+  const go = spawnSync('go', [...how, ...GO_BUILD_FLAGS, '-tags', tags, '-ldflags', LDFLAGS, '-o', out, pkg], {
     cwd: join(TOOLS, module),
     stdio: ['ignore', 2, 2],
     env: { ...process.env, CGO_ENABLED: cgo ? '1' : '0', GOFLAGS: '-mod=readonly' },

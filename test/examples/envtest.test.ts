@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { findControlPlane, skipControl, skipWithout } from '../support/kubernetes.ts'
+import { GO_BUILD_FLAGS } from '../support/programs.ts'
 import { Project } from './project.ts'
 
 const skip = skipWithout(spawnSync('go', ['version']).status === 0 ? 'go' : undefined, 'Go', 'install Go')
@@ -18,7 +19,7 @@ async function runSuite(prefix: string): Promise<void> {
     XDG_CACHE_HOME: join(project.home, 'cache'),
     GOCACHE: spawnSync('go', ['env', 'GOCACHE'], { encoding: 'utf8' }).stdout.trim(),
     CGO_ENABLED: '0',
-    GOFLAGS: '-mod=readonly -trimpath',
+    GOFLAGS: ['-mod=readonly', ...GO_BUILD_FLAGS].join(' '),
     KUBEBUILDER_CONTROLPLANE_START_TIMEOUT: '3m',
     KUBEBUILDER_CONTROLPLANE_STOP_TIMEOUT: '3m',
   })

@@ -50,6 +50,9 @@ export function isProgram(name: string): name is ProgramName {
   return Object.hasOwn(PROGRAMS, name)
 }
 
+/** Builds share Go's cache only with equal flags. The linker drops debug information, so the compiler need not write it. */
+export const GO_BUILD_FLAGS = ['-trimpath', '-gcflags=all=-dwarf=false']
+
 const root = join(import.meta.dirname, '../..')
 const WEEK = 7 * 24 * 3600 * 1000
 
@@ -72,7 +75,7 @@ export function goProgram(name: ProgramName): string | undefined {
   process.stderr.write(`programs: building ${name} …\n`)
   mkdirSync(cache, { recursive: true })
   const partial = join(cache, `.${name}.${process.pid}`)
-  const go = spawnSync('go', ['build', '-trimpath', '-ldflags', '-s -w', '-o', partial, pkg], {
+  const go = spawnSync('go', ['build', ...GO_BUILD_FLAGS, '-ldflags', '-s -w', '-o', partial, pkg], {
     cwd: dir,
     encoding: 'utf8',
     env: { ...process.env, CGO_ENABLED: '0', GOFLAGS: '-mod=readonly' },
