@@ -205,8 +205,8 @@ export interface Informer<T extends KubeObject = KubeObject> {
 
 export interface HandlerOptions {
   /**
-   * The handler ignores existing objects whose JSON contains none of these words, so a cache of encoded objects need not
-   * decode them. Later changes are not filtered. @default the handler needs all existing objects
+   * The handler ignores unmodified bootstrap objects, and existing objects whose JSON contains none of these words. A cache of
+   * encoded objects need not decode them. Later changes are not filtered. @default the handler needs all existing objects
    */
   readonly existingWith?: readonly string[] | undefined
 }

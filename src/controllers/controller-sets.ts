@@ -25,6 +25,7 @@ import { endpointSliceController } from './endpoints/slice-controller.ts'
 import { flowSchemaStatusController, LEVELS, SCHEMAS } from './flowcontrol/status.ts'
 import { taintEvictionController } from './eviction/controller.ts'
 import { garbageCollector } from './garbage/controller.ts'
+import { OWNERSHIP_WORDS } from './garbage/feed.ts'
 import { jobController } from './job/controller.ts'
 import { ttlAfterFinishedController } from './job/ttl.ts'
 import { kubernetesServiceController } from './kubernetes-service.ts'
@@ -102,9 +103,6 @@ const KINDS = {
 
 /** The kinds of the controllers that create the objects that every cluster has. */
 const RESTORING: ReadonlySet<ReadonlySet<string>> = new Set([KINDS.accounts, KINDS.trust, KINDS.maps, KINDS.kubernetes])
-
-/** Substrings that mark an object as relevant to the garbage collector. */
-const OWNED = ['"ownerReferences"', '"deletionTimestamp"'] as const
 
 /** The cluster properties that controllers need. */
 export interface ControllerFacts {
@@ -263,7 +261,7 @@ const VIRTUAL: readonly Entry[] = [
 
 const asleep = ([of, kinds, words]: Entry): LazyController<ControllerFacts> =>
   kinds === undefined
-    ? { of, words: OWNED }
+    ? { of, words: OWNERSHIP_WORDS }
     : { of, kinds, restores: RESTORING.has(kinds), ...(words !== undefined && { words }) }
 
 /** Signs only for `addUser`, and leaves other requests to an external kube-controller-manager. */

@@ -102,8 +102,9 @@ export class RangeInformer implements Informer {
     const own: Handler = (event) => handler(event)
     this.#handlers = withMember(this.#handlers, own)
     this.#listen()
+    const written = existingWith !== undefined
     // One object at a time: all of them decoded at once may not fit into memory.
-    for (const entry of existingWith?.length === 0 ? [] : this.#range.list(this.#prefix).entries) {
+    for (const entry of existingWith?.length === 0 ? [] : this.#range.list(this.#prefix, { written }).entries) {
       if (existingWith?.some((word) => entry.bytes.includes(word)) === false) continue
       const object = hasMember(this.#handlers, own) ? this.#object(entry) : undefined
       if (object !== undefined) own({ type: 'add', object })

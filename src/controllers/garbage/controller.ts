@@ -15,7 +15,6 @@ import { FOREGROUND, type Item, ORPHAN, OwnerGraph, type Work } from './graph.ts
 /** Maximum number of owners that are cached as absent. */
 const REMEMBERED = 1000
 const REFRESH = 'refresh'
-const COMPLETE = 'complete'
 
 export interface GarbageCollectorOptions {
   /** The cluster's resources other than custom resources. @default read from discovery */
@@ -28,7 +27,7 @@ export function garbageCollector(options: GarbageCollectorOptions = {}): Control
   return (context) => new GarbageCollector(context, options)
 }
 
-/** Keys: `check/<uid>`, `orphan/<uid>`, `refresh`, and `complete` after the first deletion. */
+/** Keys: `check/<uid>`, `orphan/<uid>` and `refresh`. */
 class GarbageCollector implements Controller {
   readonly name = 'garbage-collector'
   readonly #context: ControllerContext
@@ -37,7 +36,6 @@ class GarbageCollector implements Controller {
   readonly #absent = new Set<string>()
   /** Items with owners of an unserved kind. They are checked again when more resources are served. */
   readonly #unknown = new Set<string>()
-  #complete = false
   #ready = false
   /** Keys that arrived before all resources were synced. */
   readonly #early = new Set<string>()
@@ -48,10 +46,7 @@ class GarbageCollector implements Controller {
       context.client,
       {
         put: (resource, object) => this.#enqueue(this.#graph.put(resource, object)),
-        remove: (_, { metadata }) => {
-          if (!this.#complete) this.#context.enqueue(COMPLETE)
-          this.#gone(metadata.uid!)
-        },
+        remove: (_, { metadata }) => this.#gone(metadata.uid!),
         dropped: (resource) => {
           for (const { uid } of this.#graph.of(resource)) this.#gone(uid)
         },
@@ -75,11 +70,6 @@ class GarbageCollector implements Controller {
       this.#early.add(key)
       return
     }
-    if (!this.#complete) {
-      await this.#feed.complete()
-      this.#complete = true
-    }
-    if (key === COMPLETE) return
     const [kind, uid] = key.split('/', 2) as [string, string]
     const item = this.#graph.get(uid)
     if (item === undefined) return

@@ -22,20 +22,8 @@ interface Source {
 /** Numerous objects that are never owners or dependents. */
 const IGNORED: ReadonlySet<string> = new Set(['/events', 'events.k8s.io/events'])
 
-/**
- * Resources of which every cluster has bootstrap objects, none with owners. Reading them all costs more than everything
- * else in an idle cluster, so they are read only when an owner is deleted: nothing can be collected before that.
- */
-const LATE: ReadonlySet<string> = new Set([
-  'rbac.authorization.k8s.io/clusterroles',
-  'rbac.authorization.k8s.io/clusterrolebindings',
-  'rbac.authorization.k8s.io/roles',
-  'rbac.authorization.k8s.io/rolebindings',
-  'scheduling.k8s.io/priorityclasses',
-  'apiregistration.k8s.io/apiservices',
-  'flowcontrol.apiserver.k8s.io/flowschemas',
-  'flowcontrol.apiserver.k8s.io/prioritylevelconfigurations',
-])
+/** The JSON of every object that the owner graph holds contains one of these. */
+export const OWNERSHIP_WORDS: readonly string[] = ['"ownerReferences"', '"deletionTimestamp"']
 
 /** The watched resources of extension API servers, which control how much is cached here. */
 const MOST_REMOTE = 8
@@ -45,9 +33,6 @@ export class ObjectFeed {
   readonly #handler: FeedHandler
   readonly #sources = new Map<string, Source>()
   readonly #kinds = new Map<string, Resource>()
-  /** Resources that are served but have not been read yet. */
-  readonly #late = new Map<string, Resource>()
-  #complete = false
   readonly #builtin: readonly DiscoveredResource[] | undefined
   readonly #aggregated: AggregatedResources | undefined
 
@@ -88,24 +73,12 @@ export class ObjectFeed {
     for (const [key, resource] of wanted) {
       this.#kinds.set(kindKey(resource), resource)
       if (this.#sources.has(key)) continue
-      if (LATE.has(key) && !this.#complete) this.#late.set(key, resource)
-      else {
-        const from = custom.includes(resource) ? 'custom' : remote.includes(resource as never) ? 'remote' : 'builtin'
-        this.#subscribe(key, resource, from)
-      }
+      const from = custom.includes(resource) ? 'custom' : remote.includes(resource as never) ? 'remote' : 'builtin'
+      this.#subscribe(key, resource, from)
     }
     // An unresponsive extension API server must not block garbage collection.
     const own = [...this.#sources.values()].filter(({ from }) => from !== 'remote')
     await Promise.all(own.map(({ informer }) => informer.ready()))
-  }
-
-  /** Reads the deferred resources. Call it before any deletion decision. */
-  async complete(): Promise<void> {
-    if (this.#complete) return
-    this.#complete = true
-    for (const [key, resource] of this.#late) this.#subscribe(key, resource, 'builtin')
-    await Promise.all([...this.#late.keys()].map((key) => this.#sources.get(key)!.informer.ready()))
-    this.#late.clear()
   }
 
   /** The resource of the kind that an owner reference names; `undefined` if that kind is not served. */
@@ -121,16 +94,14 @@ export class ObjectFeed {
 
   #subscribe(key: string, resource: Resource, from: Source['from']): void {
     const informer = this.#client.informer(resource)
-    const source: Source = {
-      resource,
-      from,
-      informer,
-      stop: informer.onEvent(({ type, object }) => {
+    const stop = informer.onEvent(
+      ({ type, object }) => {
         if (type === 'delete') this.#handler.remove(resource, object)
         else this.#handler.put(resource, object)
-      }),
-    }
-    this.#sources.set(key, source)
+      },
+      { existingWith: OWNERSHIP_WORDS },
+    )
+    this.#sources.set(key, { resource, from, informer, stop })
   }
 }
 
