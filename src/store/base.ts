@@ -1,4 +1,5 @@
 import type { BaseEntry, Entry, RangeIdentity } from './contract.ts'
+import { dropDecoded } from './decoded.ts'
 import { checkKey, compareKeys, isBefore, isNotAfterPrefix, partition } from './key.ts'
 
 /** A base array and its sorted keys. All keyspaces that share the array share one index. */
@@ -56,13 +57,17 @@ export class RenderCache {
     while (this.#size > this.#limit) {
       const [oldest, rendered] = this.#ranges.entries().next().value!
       if (oldest === layer && this.#ranges.size === 1) {
-        rendered.delete(rendered.keys().next().value!)
+        const [first, evicted] = rendered.entries().next().value!
+        rendered.delete(first)
+        dropDecoded(evicted)
         this.#size--
       } else this.forget(oldest)
     }
   }
 
+  /** The next read renders new entries, so the decoded forms of these would never be used again. */
   forget(layer: BaseLayer): void {
+    for (const entry of this.#ranges.get(layer)?.values() ?? []) dropDecoded(entry)
     this.#size -= this.#ranges.get(layer)?.size ?? 0
     this.#ranges.delete(layer)
   }

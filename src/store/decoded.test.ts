@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { BaseLayer, RenderCache } from './base.ts'
 import type { Entry } from './contract.ts'
 import {
   dropDecoded,
@@ -96,4 +97,16 @@ test('an encoding counts towards the limit of the decoded cache, and is evicted 
   assert.equal(old.object, undefined)
   assert.equal(findEncoding({ ...old, object })?.length, undefined)
   assert.equal(findEncoding(recent)?.length, encoding.length)
+})
+
+test('the decoded cache drops a base entry that leaves the render cache', () => {
+  const cache = new RenderCache(1)
+  const base = ['a', 'b'].map((name) => ({ key: `core/pods//${name}`, render: () => entry(name, 0) }))
+  const [one, two] = ['one', 'two'].map((id) => new BaseLayer(base, { id, seed: '', createdAt: 0 }, cache))
+  const decode = (rendered: Entry) => (keepDecoded(rendered), rendered)
+  const entries = [decode(one.render(0)), decode(one.render(1)), decode(two.render(0))]
+  assert.deepEqual(
+    entries.map(({ object }) => object),
+    [undefined, undefined, {}],
+  )
 })

@@ -5,6 +5,7 @@
 import { hash } from 'node:crypto'
 import type { KubeObject } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
+import { ownBytes } from '../../store/bytes.ts'
 import type { BaseEntry, Encoded, RangeIdentity } from '../../store/contract.ts'
 import { localApiService } from '../aggregation/apiservice.ts'
 import type { KeyedObject } from '../authz/role-index.ts'
@@ -84,7 +85,7 @@ function template({ key, object }: KeyedObject): BaseEntry {
       const uid = bootstrapUid(identity.seed, key)
       const meta = `"uid":"${uid}","resourceVersion":"${BASE_REVISION}",${generation}"creationTimestamp":"${time}"`
       const text = `${head}${meta}${tail.join(time)}`
-      return { bytes: Buffer.from(dated ? text.replaceAll(marker(BIRTHDAY), time.slice(0, 10)) : text) }
+      return { bytes: ownBytes(dated ? text.replaceAll(marker(BIRTHDAY), time.slice(0, 10)) : text) }
     },
   }
 }
