@@ -224,6 +224,16 @@ suite('shards', () => {
     assert.ok(namesOf(syncer.allHostPods.list()).includes('other'))
   })
 
+  for (const code of [403, 404])
+    test(`a takeover ends although the host has begun to respond to an optional kind with ${code}`, async (t) => {
+      const syncer = await startSyncer()
+      gateway.fault = (request) => (request.endsWith('/poddisruptionbudgets') ? { code } : undefined)
+      t.after(() => (gateway.fault = () => undefined))
+      let isHeld = false
+      void syncer.holdShards([6]).then(() => (isHeld = true))
+      await eventually('the shard is held', () => isHeld)
+    })
+
   test('a volume whose data is lost stays Failed while the syncer lists the claims of another shard', async (t) => {
     const { client } = chain.tenant
     await chain.host.client.create(resources.storageclasses, { ...storageClassOf('fast'), reclaimPolicy: 'Retain' })

@@ -22,8 +22,9 @@ export const EMPTY_INFORMER: Informer = {
   onEvent: () => () => undefined,
 }
 
-/** Initial delay before a failed availability check is retried. */
+/** Initial delay before the availability of a resource that is still being listed is checked again. */
 const INITIAL_RETRY_DELAY_MS = 1000
+const MAX_RETRY_DELAY_MS = 10_000
 
 type Selection = Omit<InformerOptions, 'signal'>
 type Handler = (event: InformerEvent) => void
@@ -46,8 +47,8 @@ export class OptionalInformer implements Informer {
   #inner: { readonly informer: Informer; readonly end: AbortController } | undefined
   #resource: Resource
   #missing: string | undefined
-  /** The last availability check failed, so the underlying informer may never sync. */
-  #checkFailed = false
+  /** The next availability check, which all callers of `ready` share. */
+  #recheck: Promise<void> | undefined
   #first: Promise<void> | undefined
   #isStopped = false
   #isForbidden = false
@@ -91,7 +92,6 @@ export class OptionalInformer implements Informer {
     for (const resource of this.#isEnabled() ? this.#versions : []) {
       const code = await this.#probe(resource)
       if (this.#isStopped) return
-      this.#checkFailed = code !== 404 && code !== 403 && code !== 200
       if (code === 404) continue
       // Other errors are transient, and the informer retries by itself.
       if (code !== 403 && code !== 200 && this.#missing !== undefined) return
@@ -144,18 +144,23 @@ export class OptionalInformer implements Informer {
       for (const handler of this.#handlers.keys()) handler({ type: 'delete', object })
   }
 
+  /** Resolves when the resource is listed or unavailable. It can become unavailable before any list, also that of a takeover. */
   async ready(): Promise<void> {
     await (this.#first ??= this.refresh())
-    for (let retries = 0; this.#checkFailed && this.#inner !== undefined && !this.#isStopped; retries++) {
-      const pause = computeBackoffMs(retries, INITIAL_RETRY_DELAY_MS, 10_000)
-      const ready = this.#inner.informer.ready().then(() => true)
-      if (await Promise.race([ready, delay(pause, false, { ref: false })])) return
-      await this.refresh()
+    for (let retries = 0; this.#inner?.informer.synced === false && !this.#isStopped; retries++) {
+      const { informer, end } = this.#inner
+      this.#recheck ??= this.#checkLater(retries).finally(() => (this.#recheck = undefined))
+      try {
+        if (await Promise.race([informer.ready().then(() => true), this.#recheck])) return
+      } catch (error) {
+        if (!end.signal.aborted) throw error
+      }
     }
-    if (this.#isStopped) return
-    await this.#inner?.informer.ready().catch((error: unknown) => {
-      if (!this.#isStopped) throw error
-    })
+  }
+
+  async #checkLater(retries: number): Promise<void> {
+    await delay(computeBackoffMs(retries, INITIAL_RETRY_DELAY_MS, MAX_RETRY_DELAY_MS), undefined, { ref: false })
+    if (!this.synced && !this.#isStopped) await this.refresh()
   }
 
   /** Ends the watch. The cache keeps its last state, so that work in flight does not take its objects for deleted. */
