@@ -57,6 +57,11 @@ export class HeldShards {
     return [...this.#held.keys()]
   }
 
+  /** The clusters of a shard that is still loading are not served. */
+  countLoaded(): number {
+    return [...this.#held.values()].filter(({ phase }) => phase !== 'loading').length
+  }
+
   isServing(shard: number): boolean {
     return (this.#held.get(shard)?.phase ?? 'stopping') !== 'stopping'
   }

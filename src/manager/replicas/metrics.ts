@@ -7,7 +7,9 @@ export function registerReplicaMetrics(registry: Registry, getReplica: () => Rep
   const gauge = (name: string, help: string, read: (replica: Replica) => number | boolean): void =>
     void registry.gauge({ name, help: `${help} Only with PostgreSQL.` }, () => Number(read(getReplica())))
   gauge('tenantry_replicas', 'Replicas that share the database.', ({ membership }) => membership.view.members.size)
-  gauge('tenantry_replica_shards', 'Shards, out of 64, that this replica holds.', ({ shards }) => shards.list().length)
+  gauge('tenantry_replica_shards', 'Shards, out of 64, that this replica holds and has loaded.', ({ shards }) =>
+    shards.countLoaded(),
+  )
   gauge(
     'tenantry_replica_reaches_database',
     "1 if this replica's latest heartbeat in the database succeeded.",
