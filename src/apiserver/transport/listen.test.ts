@@ -575,6 +575,26 @@ function testListener(implementation: Http2Implementation): void {
     client.close()
   })
 
+  test('an idle listener frees the TLS context that it drops, and one with a connection does not', async (t) => {
+    const close = t.mock.method(Object.getPrototypeOf(tls.createSecureContext().context), 'close')
+    const listener = await serve(show)
+    const countFreed = () => {
+      close.mock.resetCalls()
+      listener.setCredentials(one.credentials)
+      return close.mock.callCount()
+    }
+    const first = session(listener)
+    await over2(first, { ':path': '/' })
+    assert.equal(countFreed(), 0)
+    for (const client of [first, session(listener)]) {
+      assert.equal((await over2(client, { ':path': '/' })).status, 200)
+      client.close()
+    }
+    await eventually('the connections are closed', () => listener.connections === 0)
+    assert.equal(countFreed(), 1)
+    assert.equal((await over1(listener, {})).status, 200)
+  })
+
   test('new credentials serve new connections', async () => {
     const listener = await serve(show)
     assert.equal((await over1(listener, {})).status, 200)

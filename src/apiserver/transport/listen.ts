@@ -247,6 +247,7 @@ class ClusterListener implements Listener, ConnectionContext {
   }
 
   #forget(): void {
+    if (this.#tls !== undefined && this.#sockets.size === 0) freeContext(this.#tls)
     this.#tls = undefined
     this.#authorities = undefined
   }
@@ -355,6 +356,14 @@ class ClusterListener implements Listener, ConnectionContext {
     left.delete(this)
     this.#forget()
   }
+}
+
+/**
+ * Frees the TLS context of a server that will accept no further connection. A garbage collection would free hundreds of
+ * them in one pause. Node has no public method for this, so a release without these members leaves it to the collection.
+ */
+function freeContext(server: TlsServer & { _sharedCreds?: { context?: { close?(): void } } }): void {
+  server._sharedCreds?.context?.close?.()
 }
 
 /** Identifies a connection of one listener. A TLS socket has the same addresses as its TCP socket. */
