@@ -73,6 +73,8 @@ function chooseKubeconfig(kubeconfig: string | undefined, context: string | unde
 const MAX_WATCH_ERRORS = 100
 /** The request timeout in milliseconds. It leaves time for the host's admission webhooks. */
 const REQUEST_TIMEOUT_MS = 35_000
+/** A manager serves its tenants on the event loop that also handles the host's responses and events. */
+const TICK_BUDGET_MS = 10
 
 async function open(choice: Choice, input: Input): Promise<OpenHost> {
   const { source, contextSource, cluster, ...found } = await find(choice)
@@ -84,7 +86,10 @@ async function open(choice: Choice, input: Input): Promise<OpenHost> {
     new TenantCheckWire(new Transport(connection, { timeout: REQUEST_TIMEOUT_MS }), connection),
     printMessage,
   )
-  const client = new HttpsClient(wire, { reflector: { onError: createWatchErrorPrinter(connection.server) } })
+  const client = new HttpsClient(wire, {
+    reflector: { onError: createWatchErrorPrinter(connection.server) },
+    tickBudgetMs: TICK_BUDGET_MS,
+  })
   return {
     client,
     connection,

@@ -533,3 +533,29 @@ test('HttpsClient keeps its connection after a delete', async (t) => {
   for (const name of ['a', 'b', 'c']) await client.delete(resources.configmaps, name, { namespace: 'ns' })
   assert.equal(connections, 1)
 })
+
+test('HttpsClient spreads responses and watch events across ticks once their budget is used up', async (t) => {
+  const COUNT = 8
+  const held: ServerResponse[] = []
+  const respond: Handler = ({ url }, response) => {
+    if (url!.includes('watch')) response.end(`${JSON.stringify({ type: 'ADDED', object })}\n`.repeat(COUNT))
+    else if (held.push(response) === COUNT) for (const one of held) json(one, object)
+  }
+  const { client } = await serve(t, respond, { tickBudgetMs: 1 })
+  let tick = 0
+  let next = setImmediate(function count() {
+    tick++
+    next = setImmediate(count)
+  })
+  t.after(() => clearImmediate(next))
+  const ticks = new Set<number>()
+  const work = () => {
+    ticks.add(tick)
+    for (const end = performance.now() + 2; performance.now() < end;);
+  }
+  await Promise.all(Array.from({ length: COUNT }, () => client.get(resources.nodes, 'a').then(work)))
+  assert.ok(ticks.size >= COUNT / 2, `responses took ${ticks.size} ticks`)
+  ticks.clear()
+  for await (const _ of client.watch(resources.configmaps)) work()
+  assert.ok(ticks.size >= COUNT / 2, `events took ${ticks.size} ticks`)
+})

@@ -1,3 +1,5 @@
+import { setImmediate as yieldToOthers } from 'node:timers/promises'
+
 /** Limits CPU-bound work to a time budget per event-loop tick, so that other work can run in between. */
 export class TimeBudget {
   readonly #length: number
@@ -13,6 +15,19 @@ export class TimeBudget {
   constructor(length: number, elapsed: () => number) {
     this.#length = length
     this.#elapsed = elapsed
+  }
+
+  /**
+   * Returns undefined if the budget allows more work, and otherwise a promise for the moment when it does. Callers resume one
+   * after another, so the budget also covers the microtasks that each of them starts.
+   */
+  waitForTurn(): Promise<void> | undefined {
+    return this.waitIfExhausted() === undefined ? undefined : this.#waitForBudget()
+  }
+
+  async #waitForBudget(): Promise<void> {
+    do await yieldToOthers()
+    while (this.waitIfExhausted() !== undefined)
   }
 
   /** Returns undefined if the budget allows more work, and otherwise a promise for the next tick. */

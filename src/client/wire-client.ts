@@ -19,6 +19,7 @@ import { ConnectionError, NotKubernetesError } from './errors.ts'
 import { SharedInformers } from './informer/informer.ts'
 import type { ReflectorOptions } from './informer/reflector.ts'
 import { queryString, resourcePath } from './path.ts'
+import { TimeBudget } from './time-budget.ts'
 import type { Call, Wire } from './transport.ts'
 import { parseUnmanaged } from './informer/unmanaged.ts'
 import { FrameSplitter, LineSplitter } from './informer/watch-stream.ts'
@@ -42,6 +43,9 @@ const protobuf = async () => (codec ??= await import('./protobuf.ts'))
 
 const dry = (dryRun: boolean | undefined): string | undefined => (dryRun === true ? 'All' : undefined)
 
+const createBudget = (lengthMs: number | undefined): TimeBudget | undefined =>
+  lengthMs === undefined ? undefined : new TimeBudget(lengthMs, () => performance.now())
+
 /** Sets `apiVersion` and `kind` on the items, which lists of built-in kinds omit. */
 function setItemTypes<T extends KubeObject>(list: KubeList<T>): KubeList<T> {
   // An empty Go slice may come as null.
@@ -59,11 +63,18 @@ export class WireClient implements Client {
   readonly #transport: Wire
   readonly #informers: SharedInformers
   readonly #closed = new AbortController()
+  readonly #tickBudgetMs: number | undefined
+  readonly #responseBudget: TimeBudget | undefined
   /** Whether the server has responded in protobuf, which shows that it also accepts protobuf. */
   #speaksProtobuf = false
 
-  /** @param reflector the back-off, clock and error handler of informers */
-  constructor(wire: Wire, reflector?: ReflectorOptions) {
+  /**
+   * @param reflector the back-off, clock and error handler of informers
+   * @param tickBudgetMs see HttpsClientOptions
+   */
+  constructor(wire: Wire, reflector?: ReflectorOptions, tickBudgetMs?: number) {
+    this.#tickBudgetMs = tickBudgetMs
+    this.#responseBudget = createBudget(tickBudgetMs)
     this.#transport = wire
     this.#informers = new SharedInformers(this, reflector)
   }
@@ -74,6 +85,8 @@ export class WireClient implements Client {
     unmanaged = false,
   ): Promise<T> {
     const text = await this.#transport.call(unmanaged ? { ...call, accept: PROTOBUF_OR_JSON } : call)
+    const turn = this.#responseBudget?.waitForTurn()
+    if (turn !== undefined) await turn
     if (text.startsWith(PROTOBUF_MAGIC)) {
       this.#speaksProtobuf = true
       return (await protobuf()).decodeObject(Buffer.from(text, 'latin1')) as unknown as T
@@ -117,12 +130,16 @@ export class WireClient implements Client {
     if (ended.aborted) return
     let events: ((chunk: Uint8Array) => Iterable<WatchEvent>) | undefined
     const accept = unmanaged ? PROTOBUF_OR_JSON : 'application/json'
+    // With a shared budget, a busy watch would starve the others.
+    const budget = createBudget(this.#tickBudgetMs)
     try {
       for await (const chunk of await this.#transport.open({ method: 'GET', path, accept, signal: ended })) {
         // A protobuf frame starts with the high byte of its length, which is zero.
         events ??= chunk[0] === 0 ? await this.#frames() : lines(decode)
         for (const event of events(chunk)) {
           yield event as WatchEvent<T>
+          const turn = budget?.waitForTurn()
+          if (turn !== undefined) await turn
           if (ended.aborted) return
         }
       }

@@ -110,8 +110,7 @@ export class ReconcileQueue {
   async #work(context: WorkerContext): Promise<void> {
     for (;;) {
       // A reconciliation that changes nothing needs no I/O, so thousands would follow each other in one tick.
-      for (let full = this.#budget.waitIfExhausted(); full !== undefined; full = this.#budget.waitIfExhausted())
-        await full
+      await this.#budget.waitForTurn()
       const taken = await this.#options.queue.take()
       if (taken === undefined) return
       this.#onDemand.delete(taken.flow)

@@ -125,3 +125,20 @@ test('PendingTracker reports for one tenant while the API server of another hang
   assert.deepEqual(reports.at(-1), ['a', 'denied'])
   assert.ok(reports.length < 20)
 })
+
+test('PendingTracker spreads the reports of many tenants across ticks', async () => {
+  let reports = 0
+  const tracker = new PendingTracker<string>({
+    // Each report takes a millisecond.
+    clock: { steady: () => reports, after: () => () => {} },
+    report: async () => void reports++,
+  })
+  for (let i = 0; i < 100; i++) {
+    tracker.noteStarted(`t-${i}`, 'pod', 'pod')
+    tracker.noteFinished(`t-${i}`, 'pod', REJECTED)
+  }
+  for (let before = 0, ticks = 0; before < 100; before = reports) {
+    await turn()
+    assert.ok(reports - before <= 10 && ++ticks <= 100, `tick ${ticks} had ${reports - before} reports`)
+  }
+})

@@ -11,6 +11,7 @@
  */
 import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import type { Clock } from '../../client/clock.ts'
+import { TimeBudget } from '../../client/time-budget.ts'
 import { QUEUED, THROTTLED, UNANSWERED, type Blocker } from './blocker.ts'
 
 const TICK_MS = 500
@@ -21,6 +22,8 @@ const BURST_TICKS = 240
 /** An unchanged blocker is reported again after this time, because its event may have expired. */
 const REPEAT_MS = 30_000
 const WRITERS_PER_TENANT = 8
+/** The part of each event-loop tick in which reports may start. A slow host delays the work of all tenants at once. */
+const REPORT_BUDGET_MS = 4
 
 /** `created`: the work put a new object on the host. Undefined: nothing is left to do. */
 export type Outcome = Blocker | 'created' | undefined
@@ -66,6 +69,7 @@ export class PendingTracker<Work> {
   readonly #tenants = new Map<string, TenantState<Work>>()
   /** Tenants that the next tick examines. */
   readonly #active = new Set<TenantState<Work>>()
+  readonly #budget = new TimeBudget(REPORT_BUDGET_MS, () => this.#options.clock.steady())
   #tick = 0
   #cancelTimer: (() => void) | undefined
 
@@ -204,7 +208,12 @@ export class PendingTracker<Work> {
 
   async #write(state: TenantState<Work>): Promise<void> {
     state.writers++
-    for (const [entry, blocker] of state.unreported) {
+    for (;;) {
+      const turn = this.#budget.waitForTurn()
+      if (turn !== undefined) await turn
+      const [next] = state.unreported
+      if (next === undefined) break
+      const [entry, blocker] = next
       state.unreported.delete(entry)
       const repeated = entry.reported?.message === blocker.message
       entry.reported = { message: blocker.message, at: this.#options.clock.steady() }
