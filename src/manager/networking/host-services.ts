@@ -23,6 +23,7 @@ import { isReason } from '../../machinery/status.ts'
 import {
   CLUSTER_IPS_ANNOTATION,
   CONTROL_PLANE_ROLE_LABEL,
+  CONTROL_PLANE_SELECTION,
   type Owner,
 } from '../../syncer/host/control-plane-services.ts'
 import { INSTALLATION_ANNOTATION } from '../api/virtual-cluster.ts'
@@ -116,8 +117,8 @@ export class ControlPlaneServices {
     this.#options = options
     this.#host = host
     this.#addresses = addresses.filter(mayBeEndpoint)
-    this.#services = host.informer(resources.services, { labelSelector: CONTROL_PLANE_ROLE_LABEL })
-    this.#slices = host.informer(resources.endpointslices, { labelSelector: CONTROL_PLANE_ROLE_LABEL })
+    this.#services = host.informer(resources.services, CONTROL_PLANE_SELECTION)
+    this.#slices = host.informer(resources.endpointslices, CONTROL_PLANE_SELECTION)
     for (const informer of [this.#services, this.#slices])
       informer.addIndex(OWNER_INDEX, (object) => {
         const owner = ownerOf(object)

@@ -10,7 +10,7 @@ import { listAddresses, translateToHost } from '../resources/translation.ts'
 import { Host, hostName } from '../host/host.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { HostContext } from '../lifecycle/host-context.ts'
-import { CONTROL_PLANE_ROLE_LABEL } from '../host/control-plane-services.ts'
+import { CONTROL_PLANE_SELECTION } from '../host/control-plane-services.ts'
 import { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
 import { Queues } from '../work/queues.ts'
 import { defaultRules, type HostRules } from '../policy/host-rules.ts'
@@ -111,7 +111,7 @@ export async function inspectTenant<T>(
     }
   }
   try {
-    const servers = client.informer(resources.endpointslices, { labelSelector: CONTROL_PLANE_ROLE_LABEL })
+    const servers = client.informer(resources.endpointslices, CONTROL_PLANE_SELECTION)
     await Promise.all([host.ready(), hostContext.ready(), servers.ready(), ranges.start().catch(() => undefined)])
     await hostContext.watchFor(tenant)
     await session.ready()

@@ -2,7 +2,7 @@
  * The host endpoints of each virtual cluster's API server and DNS server. Tenants use cluster IPs and the standard
  * ports. The host's NetworkPolicies see the manager's addresses and ports behind them.
  */
-import type { Client, Informer } from '../../client/contract.ts'
+import type { Client, Informer, InformerOptions } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { annotations, DOMAIN } from '../identity.ts'
@@ -10,6 +10,8 @@ import type { ControlPlaneEndpoint } from '../types.ts'
 
 /** Label on a control plane Service and its EndpointSlices: `api` or `dns`. */
 export const CONTROL_PLANE_ROLE_LABEL = `${DOMAIN}/answers`
+/** Informers with equal options share one cache. */
+export const CONTROL_PLANE_SELECTION: InformerOptions = { labelSelector: CONTROL_PLANE_ROLE_LABEL, unmanaged: true }
 /** Annotation on such an EndpointSlice: the cluster IPs of its Service, which are restored if the Service is deleted. */
 export const CLUSTER_IPS_ANNOTATION = `${DOMAIN}/addresses`
 
@@ -30,7 +32,7 @@ export class ControlPlaneEndpoints {
   readonly #slices: Informer
 
   constructor(host: Client) {
-    this.#slices = host.informer(resources.endpointslices, { labelSelector: CONTROL_PLANE_ROLE_LABEL })
+    this.#slices = host.informer(resources.endpointslices, CONTROL_PLANE_SELECTION)
     this.#slices.addIndex(BY_OWNER, (slice) => [slice.metadata.annotations?.[annotations.cluster] ?? ''])
   }
 

@@ -9,7 +9,7 @@ import { equalJson } from '../../../machinery/equality.ts'
 import { getNamespacedName } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Endpoint } from '../../../machinery/types/kinds.ts'
-import { CONTROL_PLANE_ROLE_LABEL } from '../../../syncer/host/control-plane-services.ts'
+import { CONTROL_PLANE_ROLE_LABEL, CONTROL_PLANE_SELECTION } from '../../../syncer/host/control-plane-services.ts'
 import { INSTALLATION_ANNOTATION } from '../../api/virtual-cluster.ts'
 import { ACTIVATOR_SELECTOR } from '../activator-slices.ts'
 import { ZONE_SETTINGS_ANNOTATION, type EndpointSlice } from '../installation.ts'
@@ -52,10 +52,7 @@ export class SliceKeeper {
   constructor(options: SliceKeeperOptions) {
     this.#options = options
     this.#queue = createFairQueue({ clock: options.clock, maxDelay: MAX_RETRY_DELAY_MS })
-    this.#slices = options.host.informer(resources.endpointslices, {
-      labelSelector: CONTROL_PLANE_ROLE_LABEL,
-      unmanaged: true,
-    })
+    this.#slices = options.host.informer(resources.endpointslices, CONTROL_PLANE_SELECTION)
     this.#activatorSlices = options.host.informer(resources.endpointslices, {
       labelSelector: ACTIVATOR_SELECTOR,
       unmanaged: true,
