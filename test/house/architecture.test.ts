@@ -31,7 +31,7 @@ const LAYERS = [
 ]
 /** The same order for the files and folders directly inside these layers. */
 const SUBLAYERS = {
-  manager: `setup.ts manager.ts singletons.ts options.ts metrics.ts cluster-api controller runtime init fork escalation backup quarantine replicas engines traffic ports memory networking pod-proxy isolation
+  manager: `setup.ts manager.ts start.ts parts.ts singletons.ts options.ts metrics.ts cluster-api controller runtime init fork escalation backup quarantine replicas engines traffic ports memory networking pod-proxy isolation
     state leader-election lifecycle api`,
   syncer: `syncer.ts fixture.ts explain engine lifecycle work tenant from-host host resources translate types.ts policy throttle identity.ts`,
   cluster: `cluster.ts prepare-keyspace.ts clients.ts controllers.ts proxied.ts listener.ts upstream apiserver.ts apiserver raw.ts simulated.ts envtest.ts contract.ts runtime startup

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { virtualClusterClassCrd } from './class-crd.ts'
 import { getEffectiveSpec, listOverrides, markOwnFields, selectCreationFields, SPEC_FIELDS } from './effective-spec.ts'
+import { trimManagedFields } from './informer.ts'
 import type { VirtualCluster } from './virtual-cluster.ts'
 
 const CRD_DEFAULTS = { engine: 'packed', placement: 'namespaces', nodeView: 'needed', nodes: 'shared', weight: 1 }
@@ -68,4 +69,12 @@ test('selectCreationFields gives a cluster with only its own nodes no service ra
   const defaults = { serviceCIDR: '10.200.0.0/16' }
   assert.deepEqual(selectCreationFields(cluster({ nodes: 'mixed' }), defaults), defaults)
   assert.deepEqual(selectCreationFields(cluster({ nodes: 'own' }), defaults), {})
+})
+
+test('trimManagedFields keeps only the entries that decide the effective spec', () => {
+  const applied = { operation: 'Apply', fieldsV1: { 'f:spec': { 'f:weight': {} } } }
+  const object = cluster({}, { managedFields: [{ ...applied, operation: 'Update' }, applied] })
+  assert.deepEqual(trimManagedFields(object).metadata.managedFields, [applied])
+  assert.equal(getEffectiveSpec(trimManagedFields(object), { weight: 5 }).weight, 1)
+  assert.equal(object.metadata.managedFields!.length, 2)
 })

@@ -146,11 +146,13 @@ function isOwn({ spec, metadata }: VirtualCluster, field: string): boolean {
   return (
     (annotations[OWN_FIELDS_ANNOTATION] ?? '').split(',').some((name) => name.trim() === field) ||
     hasMember(parseOrIgnore(annotations[LAST_APPLIED_ANNOTATION]), 'spec', field) ||
-    managedFields.some(
-      (entry) =>
-        isObject(entry) && entry['operation'] === 'Apply' && hasMember(entry['fieldsV1'], 'f:spec', `f:${field}`),
-    )
+    managedFields.some((entry) => isApplyEntry(entry) && hasMember(entry['fieldsV1'], 'f:spec', `f:${field}`))
   )
+}
+
+/** Whether server-side apply wrote an entry of `managedFields`. */
+export function isApplyEntry(entry: unknown): entry is Fields {
+  return isObject(entry) && entry['operation'] === 'Apply'
 }
 
 function hasMember(value: unknown, outer: string, inner: string): boolean {

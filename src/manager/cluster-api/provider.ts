@@ -9,6 +9,7 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { watchKubeconfigs } from '../runtime/kubeconfigs/secret.ts'
+import { watchVirtualClusters } from '../api/informer.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import {
   CLUSTER_API,
@@ -157,7 +158,7 @@ export class Provider {
 
   /** Watches the VirtualClusters and kubeconfig Secrets on a host. */
   #watchHost(host: Client): () => void {
-    const virtualClusters = host.informer<VirtualCluster>(resources.virtualclusters)
+    const virtualClusters = watchVirtualClusters(host)
     const check = (object: VirtualCluster | undefined): void => {
       const id = object?.metadata.annotations?.[CONTROL_PLANE_ANNOTATION]
       if (id === undefined) return

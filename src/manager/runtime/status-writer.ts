@@ -14,6 +14,7 @@ import type { ClusterOwnership } from '../leader-election/ownership.ts'
 import type { BackupStatus } from '../api/backup.ts'
 import { withConditions } from '../api/conditions.ts'
 import type { ForkStatus } from '../api/fork.ts'
+import { trimManagedFields } from '../api/informer.ts'
 import type { QuarantineStatus } from '../api/quarantine.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
 import {
@@ -209,7 +210,8 @@ export class StatusWriter {
     this.#remember(written)
   }
 
-  #remember(object: VirtualCluster): VirtualCluster {
+  #remember(response: VirtualCluster): VirtualCluster {
+    const object = trimManagedFields(response)
     const cached = this.#options.virtualClusters.get(object.metadata.namespace!, object.metadata.name!)
     // Only a later event of the informer removes the entry.
     const isAhead = cached !== undefined && getUid(cached) === getUid(object) && revisionOf(object) > revisionOf(cached)

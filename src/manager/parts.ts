@@ -1,0 +1,230 @@
+/** The parts of a manager that exist before its start, and the callbacks that connect them. */
+import { randomUUID } from 'node:crypto'
+import { dirname } from 'node:path'
+import type { ManagerOptions } from './options.ts'
+import { startSingletons } from './singletons.ts'
+import type { Client, Informer } from '../client/contract.ts'
+import { listAll } from '../client/list-all.ts'
+import { resources } from '../client/resources.ts'
+import type { Owner } from '../syncer/host/control-plane-services.ts'
+import { Syncer } from '../syncer/syncer.ts'
+import { ClassCatalog } from './controller/classes/catalog.ts'
+import type { HostHistory } from './controller/expiry/host-history.ts'
+import type { UptimeCounter } from './controller/expiry/uptime.ts'
+import { FencedClient } from './leader-election/fenced-client.ts'
+import { ControlPlaneServices } from './networking/host-services.ts'
+import { DnsReplication } from './networking/dns-replication.ts'
+import { DnsServers } from './networking/dns-servers.ts'
+import { readHostDomains } from './networking/resolv-conf.ts'
+import { Trials } from './quarantine/trials.ts'
+import type { Reconciler } from './controller/reconciler.ts'
+import { ReconcileQueue, toOwner, type RunIfHeld } from './controller/queue.ts'
+import type { StateRegistry } from './state/registry.ts'
+import type { Leadership } from './leader-election/elector.ts'
+import type { Coordinator } from './replicas/coordinator.ts'
+import { getShard, SHARD_COUNT } from './replicas/shards.ts'
+import { RestoreMarkers } from './replicas/restore-markers.ts'
+import type { BackupScheduler } from './backup/scheduled/scheduler.ts'
+import { SharedUploads } from './backup/shared-uploads.ts'
+import { CopyAdmission } from './backup/copy-admission.ts'
+import { measureFreeBytes } from './backup/free-space.ts'
+import { Transfers } from './backup/transfers.ts'
+import { MANAGER_ANNOTATION, type VirtualCluster } from './api/virtual-cluster.ts'
+import { toStateId } from './api/ids.ts'
+import { explainOutdated } from './state/outdated.ts'
+import { Runtimes } from './runtime/runtimes.ts'
+import { createActivator, type RunningActivator } from './traffic/activator.ts'
+
+export class ManagerParts {
+  readonly options: ManagerOptions
+  readonly coordinator: Coordinator
+  readonly leadership: Leadership
+  readonly runIfHeld: RunIfHeld
+  /** Writes only while this process is the leader. */
+  readonly host: Client
+  readonly queue: ReconcileQueue
+  readonly services: ControlPlaneServices
+  readonly dns: DnsServers
+  readonly activator: RunningActivator
+  readonly replication: DnsReplication | undefined
+  readonly transfers: Transfers
+  readonly classes: ClassCatalog
+  #stopRunningSingletons: (() => Promise<void>) | undefined
+  readonly syncer: Syncer
+  readonly trials: Trials
+  readonly copies: CopyAdmission
+  // `startManager` sets these four.
+  reconciler: Reconciler | undefined
+  backups: BackupScheduler | undefined
+  states: StateRegistry | undefined
+  informer: Informer<VirtualCluster> | undefined
+  readonly unsubscribe: (() => void)[] = []
+  readonly runtimes = new Runtimes()
+  readonly stopping = new AbortController()
+
+  constructor(options: ManagerOptions) {
+    this.options = options
+    const coordinator = options.createCoordinator({
+      onReturn: () => this.#releaseTakenOver(),
+      onEnd: (reason) => options.onLost?.(reason),
+    })
+    this.coordinator = coordinator
+    this.leadership = coordinator.leadership
+    this.runIfHeld = (cluster, work) => coordinator.shards.run(cluster, work)
+    this.queue = new ReconcileQueue({
+      queue: options.newQueue(),
+      clock: options.clock,
+      log: options.log,
+      runIfHeld: this.runIfHeld,
+    })
+    this.host = new FencedClient(options.host, this.leadership)
+    const now = () => options.clock.now()
+    const { watchdog } = options
+    const steady = () => options.clock.steady()
+    this.trials = new Trials({ watchdog, delayMs: this.leadership.leaseDurationMs, now, steady })
+    this.syncer = new Syncer({
+      host: this.host,
+      ...(options.installation !== undefined && { shards: { count: SHARD_COUNT, find: (id) => this.#findShard(id) } }),
+      onTurn: watchdog?.beginTurn,
+      newQueue: () => options.newQueue(),
+      clock: options.clock,
+      onError: (message, fields) => options.log.warn(message, fields),
+      rules: { clusterDomain: readHostDomains().cluster[0] ?? 'cluster.local', ...options.rules },
+      ...(options.waitForSeat !== undefined && { waitForSeat: options.waitForSeat }),
+      onWait: (direction, tenant, milliseconds) => {
+        if (direction === 'down') this.runtimes.findById(tenant.uid)?.running?.syncing?.latency.add(milliseconds)
+        options.onWait?.(direction, tenant, milliseconds)
+      },
+      onRemove: (tenant) => options.onRemove?.(tenant),
+      onUnsyncedDeletion: (id) => {
+        const runtime = this.runtimes.findById(id)
+        runtime?.plane?.markOutdated?.()
+        runtime?.load()
+      },
+      onHostAddresses: () => {
+        for (const owner of this.dns.listOwnersWithServers()) this.enqueue(owner)
+      },
+      onSharedServices: (id) => this.runtimes.findById(id)?.enqueue(),
+      onNamedObject: (object) => this.runtimes.list().forEach((runtime) => runtime.noticeHostObject(object)),
+      onOverheads: () => {
+        for (const object of this.informer?.list() ?? [])
+          if (object.status?.isolation?.quota !== undefined) this.enqueue(toOwner(object))
+      },
+    })
+    this.classes = new ClassCatalog({
+      host: this.host,
+      log: options.log,
+      isolation: options.isolation,
+      rules: this.syncer.rules,
+      requeue: (selects) => {
+        for (const object of this.informer?.list() ?? []) if (selects(object)) this.enqueue(toOwner(object))
+      },
+    })
+    this.services = new ControlPlaneServices(this.host, options.advertised, {
+      pod: options.pod,
+      installation: options.dnsPodsNamespace,
+      onRemove: (cluster) => coordinator.ports.claims.release(cluster),
+      clock: options.clock,
+      log: options.log,
+    })
+    this.activator = createActivator({
+      host: this.host,
+      syncer: this.syncer,
+      services: this.services,
+      ports: coordinator.ports,
+      address: options.address ?? '127.0.0.1',
+      addresses: this.services.endpoints,
+      pod: options.pod,
+      installation: options.dnsPodsNamespace,
+      metrics: options.trafficMetrics,
+      clock: options.clock,
+      log: options.log,
+      onChange: (id, what) => this.runtimes.findById(id)?.traffic?.notify(what),
+    })
+    this.replication = this.#createReplication()
+    this.dns = new DnsServers({
+      services: this.services,
+      portRange: options.dnsPortRange,
+      replication: this.replication,
+      claimPort: (cluster, port) => coordinator.ports.claims.claim('dns', cluster, port),
+      log: options.log,
+      now,
+      ...(options.address !== undefined && { address: options.address }),
+    })
+    const isStoreOnVolume = !options.volatile && options.installation === undefined
+    this.copies = new CopyAdmission({
+      store: options.store,
+      budget: options.budget,
+      hasPods: options.hasControlPlanePods === true,
+      signal: this.stopping.signal,
+      measureFreeBytes: async () => (isStoreOnVolume ? measureFreeBytes(dirname(options.incoming)) : Infinity),
+      steady,
+    })
+    this.transfers = new Transfers({
+      host: this.host,
+      dir: options.incoming,
+      getStates: () => this.states!,
+      explainOutdated: (object, id) => explainOutdated({ ...options, syncer: this.syncer }, object, id),
+      trials: this.trials,
+      ...(options.installation !== undefined && {
+        markers: new RestoreMarkers(coordinator.registry, options.place ?? randomUUID()),
+        uploads: new SharedUploads(options.store),
+      }),
+      ...(options.pod !== undefined && { pod: options.pod }),
+      now,
+      log: options.log,
+      storage: options.storage,
+      copies: this.copies,
+      plane: (id) => this.runtimes.findById(id)?.plane,
+      enqueue: (object) => this.enqueue(toOwner(object)),
+    })
+  }
+
+  #findShard(stateId: string): number | undefined {
+    const owner = this.states?.getOwner(toStateId(stateId))
+    return owner === undefined ? undefined : getShard(owner)
+  }
+
+  startSingletons(virtualClusters: Informer<VirtualCluster>, uptime: UptimeCounter, history?: HostHistory): void {
+    if (this.stopping.signal.aborted) return
+    const parts = { host: this.host, leadership: this.leadership, classes: this.classes, virtualClusters }
+    const entries = this.coordinator.registry
+    this.#stopRunningSingletons = startSingletons({ ...this.options, ...parts, entries, uptime, history })
+  }
+
+  async stopSingletons(): Promise<void> {
+    const stop = this.#stopRunningSingletons
+    this.#stopRunningSingletons = undefined
+    await stop?.()
+  }
+
+  #createReplication(): DnsReplication | undefined {
+    const { dnsPodsNamespace: namespace, clock, log } = this.options
+    const [first, ...others] = this.services.endpoints
+    if (namespace === undefined || first === undefined) return undefined
+    const onServersChange = (id: string): void => this.runtimes.findById(id)?.enqueue()
+    return new DnsReplication({
+      host: this.host,
+      namespace,
+      addresses: [first, ...others],
+      clock,
+      log,
+      onServersChange,
+    })
+  }
+
+  /** Runs when leadership resumes after a lapse. Managers in other namespaces may have taken over clusters in the meantime. */
+  async #releaseTakenOver(): Promise<void> {
+    if (this.reconciler === undefined) return
+    for (const { metadata } of await listAll(this.options.host, resources.virtualclusters)) {
+      const manager = metadata.annotations?.[MANAGER_ANNOTATION]
+      if (manager !== undefined && manager !== this.leadership.namespace)
+        await this.reconciler.release(`${metadata.namespace!}/${metadata.name!}`)
+    }
+  }
+
+  /** Reconciles a virtual cluster again. */
+  enqueue(owner: Owner): void {
+    this.queue.add(owner)
+  }
+}

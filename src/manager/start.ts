@@ -1,0 +1,274 @@
+/** The steps of a manager's start, in their order. */
+import { setImmediate as yieldToOthers } from 'node:timers/promises'
+import { createEventRecorder } from '../client/events.ts'
+import { retryTransient } from '../client/retry.ts'
+import { listClusters } from '../syncer/host/inventory.ts'
+import { startAuditLogCleanup } from './controller/audit-logs.ts'
+import { HostHistory } from './controller/expiry/host-history.ts'
+import { UptimeCounter } from './controller/expiry/uptime.ts'
+import { ClusterOwnership } from './leader-election/ownership.ts'
+import { installCrd, getInstallationNamespace } from './api/install-crd.ts'
+import { preparePolicy, reconcilePolicy } from './escalation/host.ts'
+import { KubeconfigExports } from './runtime/kubeconfigs/exports.ts'
+import { watchKubeconfigs } from './runtime/kubeconfigs/secret.ts'
+import { Reconciler } from './controller/reconciler.ts'
+import { needsReconcile, toOwner, type RunIfHeld } from './controller/queue.ts'
+import {
+  clearStaleEndpoints,
+  reopenPort,
+  finishDeletion,
+  resumeDeletions,
+  warnAboutOrphans,
+} from './controller/startup.ts'
+import { claimDataFormat } from './state/data-format.ts'
+import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
+import { ReferencedObjects } from './runtime/settings/referenced-objects.ts'
+import { findStrayShards } from './replicas/host-caches.ts'
+import { ShardWorkload } from './controller/workload.ts'
+import { createBackupScheduler } from './controller/scheduled-backups.ts'
+import { StatusWriter } from './runtime/status-writer.ts'
+import { startLoadSampling } from './controller/load-sampling.ts'
+import { startUsageUpdates } from './controller/usage-status.ts'
+import { getUid } from './api/ids.ts'
+import { watchVirtualClusters } from './api/informer.ts'
+import { readHostId } from './state/host-id.ts'
+import { serveOrphanRequests } from './state/orphan-requests.ts'
+import { installWithJob } from './init/helm-job.ts'
+import { createLocalInstaller } from './init/helm-local.ts'
+import type { InstallChart } from './init/helm.ts'
+import { Standby } from './ports/standby.ts'
+import { ValidSpecs } from './state/valid-specs.ts'
+import type { ManagerParts } from './parts.ts'
+
+/** Events are delayed so that they do not compete with the writes that a user is waiting for. */
+const EVENT_DELAY_MS = 100
+
+/** @throws LeaseHeldError if a manager with a different data directory holds the Lease */
+export async function startManager(parts: ManagerParts): Promise<void> {
+  const { engines, storage, store, place, host, log } = parts.options
+  await retryTransient(() => installCrd(host, log, () => preparePolicy(parts.options)))
+  await parts.options.watchdog?.start(parts.leadership.leaseDurationMs)
+  const data = parts.options.installation ?? (await store.open(REGISTRY_KEYSPACE)).identity.seed
+  // Other managers look for the Lease there, so a host has one manager unless each is given its own namespace.
+  const namespace = parts.options.namespace ?? (await retryTransient(() => getInstallationNamespace(host))) ?? 'default'
+  const coordinator = parts.coordinator
+  const { signal } = parts.stopping
+  const { version, isolation: { sandbox, gate } = {} } = parts.options
+  const capabilities = {
+    sandbox: sandbox !== undefined,
+    nodeServices: gate !== undefined,
+    namespaces: host.namespaces,
+  }
+  const candidate = { namespace, data, version, capabilities, ...(place !== undefined && { place }) }
+  await coordinator.join(candidate, signal)
+  claimDataFormat(coordinator.registry, log)
+  await retryTransient(() => reconcilePolicy(parts.options))
+  await parts.replication?.start(() => parts.dns.listOwners().forEach((owner) => parts.enqueue(owner)))
+  await Promise.all([
+    parts.syncer.start(),
+    parts.classes.start(),
+    ...Object.values(engines).map((engine) => engine.open(parts.host)),
+  ])
+  const informer = watchVirtualClusters(parts.host)
+  parts.informer = informer
+  await Promise.all([informer.ready(), parts.services.ready(), parts.activator.slices.ready()])
+  const hostObjects = await parts.syncer.listAllHostObjects()
+  const onHost = listClusters(hostObjects)
+  const entries = coordinator.registry
+  const uptime = new UptimeCounter(entries, parts.options.clock)
+  const history =
+    parts.options.tracksHostHistory === true
+      ? new HostHistory({ ...parts.options, host: parts.host, namespace, entries, virtualClusters: informer })
+      : undefined
+  // This and several later steps each read all virtual clusters.
+  await yieldToOthers()
+  const states = await StateRegistry.open({
+    entries,
+    listStoredIds: () => storage.listStoredIds(),
+    virtualClusters: informer,
+    onHost,
+    hasHostObjects: (id) => parts.syncer.hasHostObjects(id),
+    hostId: await readHostId(host, namespace),
+    namespaces: host.namespaces,
+    hasService: (owner) => parts.services.has(owner, 'api'),
+    arrived: (id) => parts.transfers.hasUpload(id),
+  })
+  parts.states = states
+  parts.syncer.shards?.pin(findStrayShards(hostObjects, states))
+  await parts.syncer.holdShards([])
+  const ownership = new ClusterOwnership(parts.options.host, parts.leadership)
+  const statusWriter = new StatusWriter({
+    host: parts.host,
+    ownership,
+    virtualClusters: informer,
+    now: () => parts.options.clock.now(),
+  })
+  const reconciler = createReconciler(parts, states, ownership, statusWriter)
+  parts.reconciler = reconciler
+  const startup = { virtualClusters: informer, states, log }
+  const resume = (selects: (cluster: string) => boolean): Promise<void> => {
+    const runIfSelected: RunIfHeld = (cluster, work) => (selects(cluster) ? parts.runIfHeld(cluster, work) : undefined)
+    for (const deletion of resumeDeletions(startup, reconciler, parts.services, runIfSelected))
+      parts.queue.trackDeletion(deletion)
+    const isGone = (cluster: string): boolean =>
+      selects(cluster) && !informer.get(...(cluster.split('/') as [string, string]))
+    void parts.activator.deleteAbandoned(isGone, signal)
+    return clearStaleEndpoints(startup, parts.services, namespace, signal, selects)
+  }
+  await yieldToOthers()
+  warnAboutOrphans(startup, onHost)
+  await yieldToOthers()
+  parts.unsubscribe.push(
+    serveOrphanRequests({
+      host: parts.host,
+      namespace,
+      store,
+      states,
+      log,
+      runIfHeld: parts.runIfHeld,
+      finishDeletion: async (tombstone, moving) => {
+        const deletion = finishDeletion(startup, reconciler, parts.services, tombstone, moving)
+        parts.queue.trackDeletion(
+          deletion.then(
+            (owner) => parts.enqueue(owner),
+            () => undefined,
+          ),
+        )
+        await deletion
+      },
+    }),
+  )
+  const backups = createBackupScheduler({
+    store,
+    host: parts.host,
+    transfers: parts.transfers,
+    backupDir: parts.options.backupDir,
+    egress: parts.options.egress,
+    runtimes: parts.runtimes,
+    statusWriter,
+    identity: parts.leadership.namespace,
+    replica: coordinator.name,
+    runIfHeld: parts.runIfHeld,
+    clock: parts.options.clock,
+    log,
+  })
+  parts.backups = backups
+  await yieldToOthers()
+  let isReplaying = true
+  const changes = informer.onEvent((event) => {
+    statusWriter.observe(event.object)
+    backups.observe(event)
+    if (isReplaying) return
+    const stateId = parts.runtimes.findByUid(getUid(event.object))?.id
+    const writer = { stateId, identity: parts.leadership.namespace, replica: coordinator.name }
+    if (needsReconcile(event, writer)) parts.enqueue(toOwner(event.object))
+  })
+  isReplaying = false
+  parts.unsubscribe.push(
+    changes,
+    parts.services.onChange((owner) => {
+      if (informer.get(owner.namespace, owner.name) !== undefined) parts.enqueue(owner)
+    }),
+    parts.activator.slices.onChange((cluster) => parts.runtimes.findByKey(cluster)?.enqueue()),
+    watchKubeconfigs(parts.host, (owner, text) => {
+      const object = informer.get(owner.namespace, owner.name)
+      if (object !== undefined && !reconciler.isKubeconfigCurrent(object, text)) parts.enqueue(owner)
+    }),
+  )
+  parts.unsubscribe.push(startAuditLogCleanup({ ...parts.options, virtualClusters: informer }))
+  const leaseDurationMs = parts.leadership.leaseDurationMs
+  parts.queue.start(parts.options.workers ?? 64, { reconciler, virtualClusters: informer, leaseDurationMs })
+  const usage = { virtualClusters: informer, runtimes: parts.runtimes, statusWriter, syncer: parts.syncer }
+  parts.unsubscribe.push(startUsageUpdates({ ...usage, clock: parts.options.clock, log }))
+  parts.unsubscribe.push(startLoadSampling({ ...usage, clock: parts.options.clock, transfers: parts.transfers }))
+  await yieldToOthers()
+  await coordinator.activate(
+    new ShardWorkload({
+      virtualClusters: informer,
+      queue: parts.queue,
+      runtimes: parts.runtimes,
+      states,
+      services: parts.services,
+      transfers: parts.transfers,
+      syncer: parts.syncer,
+      reopenPort: (object) => reopenPort(object, parts.services, coordinator),
+      resume,
+      startSingletons: () => parts.startSingletons(informer, uptime, history),
+      stopSingletons: () => parts.stopSingletons(),
+    }),
+  )
+}
+
+function createReconciler(
+  parts: ManagerParts,
+  states: StateRegistry,
+  ownership: ClusterOwnership,
+  statusWriter: StatusWriter,
+): Reconciler {
+  const { engines, storage, unloader, budget, egress, fairShare, log, clock, volatile } = parts.options
+  let installLocally: InstallChart | undefined
+  const now = () => clock.now()
+  const host = parts.host
+  const recorder = createEventRecorder(host, {
+    component: 'tenantry-manager',
+    now,
+    // Frequent sleeps must not displace a warning.
+    limitsPerReason: true,
+    onDrop: ({ metadata: { namespace, name } }, event) =>
+      log.info(`virtual cluster ${namespace!}/${name!} has too many events, so this one is only logged`, {
+        ...event,
+      }),
+    onError: (error) => log.debug('cannot record an event', { error: String(error) }),
+  })
+  return new Reconciler({
+    clock,
+    log,
+    egress,
+    services: parts.services,
+    isolation: parts.options.isolation,
+    address: parts.options.address ?? '127.0.0.1',
+    dns: parts.dns,
+    activator: parts.activator,
+    referenced: new ReferencedObjects(host, budget.charges),
+    kubeconfigs: new KubeconfigExports({
+      host,
+      clock,
+      signal: parts.stopping.signal,
+      enqueue: (one) => parts.enqueue(one),
+    }),
+    classes: parts.classes,
+    trials: parts.trials,
+    copies: parts.copies,
+    store: parts.options.store,
+    storePlace: parts.options.installation === undefined ? 'data directory' : 'database',
+    budget,
+    unloader,
+    runtimes: parts.runtimes,
+    host,
+    engines,
+    storage,
+    states,
+    specs: new ValidSpecs(parts.coordinator.registry),
+    ownership,
+    statusWriter,
+    transfers: parts.transfers,
+    volatile,
+    syncer: parts.syncer,
+    now,
+    signal: parts.stopping.signal,
+    coordinator: parts.coordinator,
+    // Helm runs in a Job if pods can reach the API servers, and on this machine otherwise.
+    installChart: parts.services.reachable
+      ? installWithJob
+      : (...all) => (installLocally ??= createLocalInstaller(budget.memoryLimitBytes, egress))(...all),
+    createStandby(id, settings, onWake) {
+      const onError = (error: unknown): void => log.error('a connection failed', { cluster: id, error: String(error) })
+      return new Standby({ id, fairShare, clock, onWake, onError }, settings)
+    },
+    enqueue: (owner, delayMs) => (delayMs === undefined ? parts.enqueue(owner) : parts.queue.addAfter(owner, delayMs)),
+    requeue: (object, delayMs) => parts.queue.addAfter(toOwner(object), delayMs),
+    countEngineMove: parts.options.countEngineMove,
+    event: (object, type, reason, message) =>
+      void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message })),
+  })
+}
