@@ -8,7 +8,8 @@ import { prefixOf } from '../../apiserver/registry/key.ts'
 import { createEncoder, createReencoder } from '../../apiserver/registry/stored.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Entry, Range, Write } from '../../store/contract.ts'
-import { takeBatch, TRANSACTION_LIMITS } from './batch.ts'
+import { rewriteEntries } from './batch.ts'
+import { relinkBootstrapOwners } from './bootstrap-owners.ts'
 import { adaptForRestore, type RestoreMode } from './objects.ts'
 
 const SECRETS = prefixOf('', 'secrets')
@@ -16,7 +17,7 @@ const CLAIMS = prefixOf('', 'persistentvolumeclaims')
 const BOOTSTRAP_TOKEN_TYPE = 'bootstrap.kubernetes.io/token'
 const TOKEN_TYPES = [BOOTSTRAP_TOKEN_TYPE, 'kubernetes.io/service-account-token']
 
-/** No other object changes, and decoding them all would take longer than the copy. */
+/** `adaptEntry` changes no other object, and decoding them all would take longer than the copy. */
 const PREFIXES = [
   prefixOf('', 'pods'),
   prefixOf('', 'services'),
@@ -30,15 +31,8 @@ export async function adaptFork(
   services: Pick<RestoreMode, 'hostedServices' | 'ownsServiceCidr'>,
 ): Promise<void> {
   const mode: RestoreMode = { copy: true, newVolumes: true, running: false, ...services }
-  for (const prefix of PREFIXES) {
-    for (let start = prefix; ;) {
-      const { entries, remaining } = range.list(prefix, { start, limit: TRANSACTION_LIMITS.items, written: true })
-      const batch = takeBatch(entries)
-      await range.write(batch.flatMap((entry) => adaptEntry(entry, mode) ?? []))
-      if (remaining === 0 && batch.length === entries.length) break
-      start = `${batch.at(-1)!.key}\0`
-    }
-  }
+  for (const prefix of PREFIXES) await rewriteEntries(range, prefix, (entry) => adaptEntry(entry, mode))
+  await relinkBootstrapOwners(range)
 }
 
 function adaptEntry(entry: Entry, mode: RestoreMode): Write | undefined {

@@ -11,6 +11,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { Range, StoreEvent, Write } from '../../store/contract.ts'
 import { memoryStore } from '../../store/memory.ts'
 import { readIdentity } from '../pki/identity.ts'
+import { adaptFork } from './fork.ts'
 import { restore } from './restore.ts'
 import { createBackup } from './create.ts'
 
@@ -127,4 +128,31 @@ test('restore into a copy leaves out the keys and volumes of the original', asyn
   assert.deepEqual(Object.keys(objectOf(range.get('core/secrets/default/account')!)['data']), ['namespace'])
   const claim = objectOf(range.get('core/persistentvolumeclaims/default/data')!)
   assert.deepEqual([claim['spec'].volumeName, claim['status']], [undefined, { phase: 'Pending' }])
+})
+
+test('a fork and a restored copy keep the references to bootstrap objects valid, whether those were modified or not', async () => {
+  const store = memoryStore()
+  const source = await store.open('source', { base })
+  const modified = 'rbac.authorization.k8s.io/clusterroles//view'
+  const role = 'rbac.authorization.k8s.io/roles/kube-system/extension-apiserver-authentication-reader'
+  const listOwners = (range: Range) =>
+    ['core/namespaces//default', role, modified].map((key) => {
+      const { apiVersion, kind, metadata } = objectOf(range.get(key)!)
+      return { apiVersion, kind, name: metadata.name, uid: metadata.uid }
+    })
+  const key = 'core/configmaps/kube-system/owned'
+  const metadata = { name: 'owned', namespace: 'kube-system', uid: 'owned', ownerReferences: listOwners(source) }
+  await source.write([
+    { type: 'put', key, encode: createEncoder({ kind: 'ConfigMap', apiVersion: 'v1', metadata }) },
+    { type: 'put', key: modified, encode: createEncoder(structuredClone(objectOf(source.get(modified)!))) },
+  ])
+  const file = await fileOf(source, 'owners')
+  const restored = await restore({ store, id: 'restored', base, seen: 0 }, { file, ...same, copy: true })
+  await store.copy('source', 'fork', 'tenantry.internal/')
+  const fork = await store.open('fork', { base })
+  await adaptFork(fork, {})
+  for (const copy of [restored, fork]) {
+    assert.notDeepEqual(listOwners(copy), listOwners(source))
+    assert.deepEqual(objectOf(copy.get(key)!).metadata.ownerReferences, listOwners(copy))
+  }
 })

@@ -11,6 +11,7 @@ import type { BaseEntry, Entry, Range, Store, Write } from '../../store/contract
 import { collectGarbage, GarbageLimit, MAX_GARBAGE_BYTES } from '../../store/garbage.ts'
 import { compareKeys } from '../../store/key.ts'
 import { decodeEntry, omitDecoded, takeBatch, TRANSACTION_LIMITS } from './batch.ts'
+import { relinkBootstrapOwners } from './bootstrap-owners.ts'
 import { readLines } from './file.ts'
 import {
   BackupParser,
@@ -60,6 +61,7 @@ export async function restore(target: Target, incoming: RestoreSource): Promise<
   const restorer = new Restorer(range, target.base, incoming)
   for await (const line of lines) if (isItemLine(line)) await restorer.add(line)
   await restorer.finish()
+  if (incoming.copy) await relinkBootstrapOwners(range)
   return range
 }
 
