@@ -7,7 +7,7 @@ import { loadKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 
-test('an option of create overrides the class, a restored copy keeps the class and its own placement, and import follows the class', async () => {
+test('an option of create overrides the class, a restored copy keeps the class and its own fields, and import follows the class', async () => {
   await using parts = new AsyncDisposableStack()
   const cli = parts.use(new Tenantry())
   const [data, backup] = [join(cli.home, 'data'), join(cli.home, 'backup')]
@@ -24,12 +24,24 @@ test('an option of create overrides the class, a restored copy keeps the class a
   const pinned = await cli.run('create pinned --kubernetes-version v1.36.1')
   assert.ok(pinned.code === 1 && pinned.stderr.includes(join(cli.home, 'v1.36.1')), pinned.stderr)
 
-  const spec = { defaults: { placement: 'single', nodeView: 'all' }, rules: { ingressClasses: ['public'] } }
+  const spec = { defaults: { placement: 'single', nodeView: 'all', weight: 9 }, rules: { ingressClasses: ['public'] } }
   await host.create(resources.virtualclusterclasses, { metadata: { name: 'team' }, spec })
   const created = await cli.run('create a --class team --placement namespaces --sleep-wake-on-traffic')
   assert.equal(created.code, 0, created.stderr)
   assert.match(created.stderr, /^warning: rule ingressClasses: the host cluster has no IngressClass public/m)
   assert.match(created.stderr, /^warning: virtual cluster "a" never sleeps/m)
+  const body = {
+    apiVersion: 'tenantry.dev/v1alpha1',
+    kind: 'VirtualCluster',
+    metadata: { name: 'a' },
+    spec: { weight: 1 },
+  }
+  await host.patch(
+    resources.virtualclusters,
+    'a',
+    { type: 'apply', body },
+    { namespace: 'tenantry', fieldManager: 'git' },
+  )
   await run(`backup a -o ${backup}`)
   assert.match((await cli.run(`restore ${backup} other/a`)).stderr, /has no virtual cluster "other\/a"/)
   await run(`restore ${backup} tenantry/a --as tenantry/b`)
@@ -37,6 +49,7 @@ test('an option of create overrides the class, a restored copy keeps the class a
   for (const line of [
     /^Class: +team$/m,
     /^Placement: +namespaces$/m,
+    /^Weight: +1$/m,
     /^Node view: +all$/m,
     /^Sleep: +wakeOnTraffic: true$/m,
     /^Rules: +ingressClasses: \["public"\]$/m,

@@ -106,6 +106,12 @@ export function markOwnFields<T extends Pick<VirtualCluster, 'metadata'> & { rea
   return { ...manifest, metadata: { ...manifest.metadata, annotations } }
 }
 
+/** Returns the annotations of a backup that replace the managed fields of the VirtualCluster, which a backup lacks. */
+export function recordOwnFields(object: VirtualCluster): VirtualCluster['metadata']['annotations'] {
+  const spec = Object.fromEntries(Object.entries(object.spec).filter(([field]) => isOwn(object, field)))
+  return markOwnFields({ metadata: {} as VirtualCluster['metadata'], spec }).metadata.annotations
+}
+
 /** Leaves out the defaults that apply only at creation, and those that the cluster's own fields exclude. */
 function selectInherited({ spec }: VirtualCluster, defaults: ClassDefaults): Fields {
   const inherited = omit(defaults, [

@@ -32,7 +32,7 @@ import { measureFreeBytes } from './free-space.ts'
 import { PendingRestores, type PendingRestore, type RestoreKind } from './pending-restores.ts'
 import type { SharedUploads } from './shared-uploads.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
-import { OWN_FIELDS_ANNOTATION } from '../api/effective-spec.ts'
+import { recordOwnFields } from '../api/effective-spec.ts'
 import { revertUnappliedEdits } from '../api/spec-in-force.ts'
 import { BackupServer, sha256Hex, TransferError, type BackupServerOptions, type ExpectedTransfer } from './server.ts'
 import { getUid, type StateId } from '../api/ids.ts'
@@ -353,15 +353,17 @@ export class Transfers {
 
   #describe(object: VirtualCluster, id: StateId): BackupMetadata {
     const { namespace = '', name = '', labels, annotations = {} } = object.metadata
-    const own = Object.entries(annotations).filter(
-      ([key]) => !key.startsWith('tenantry.dev/') || key === OWN_FIELDS_ANNOTATION,
-    )
+    const inForce = revertUnappliedEdits(object)
+    const own = [
+      ...Object.entries(annotations).filter(([key]) => !key.startsWith('tenantry.dev/')),
+      ...Object.entries(recordOwnFields(inForce) ?? {}),
+    ]
     const virtualCluster = {
       namespace,
       name,
       ...(labels && { labels }),
       ...(own.length > 0 && { annotations: Object.fromEntries(own) }),
-      spec: revertUnappliedEdits(object).spec,
+      spec: inForce.spec,
     }
     const dataId = this.#options.getStates().getDataId(id)
     const kubernetesVersion = getDataVersion(object)

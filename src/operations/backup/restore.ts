@@ -5,6 +5,7 @@ import { resources } from '../../client/resources.ts'
 import { compressBackup, readBackup } from '../../cluster/backup/file.ts'
 import { BackupError, formatTrailer, formatHeader, formatItem, type BackupHeader } from '../../cluster/backup/format.ts'
 import { isReason } from '../../machinery/status.ts'
+import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.ts'
 import { selectFields } from '../../manager/api/fields.ts'
 import { ACCEPT_VERSION_ANNOTATION } from '../../manager/api/kubernetes.ts'
 import { findUnappliedVersion, hasVersionFailed } from '../../manager/api/readiness.ts'
@@ -235,9 +236,10 @@ function buildVirtualCluster({
   changeSpec = (saved) => saved,
 }: RestoreRequest): VirtualCluster {
   const { labels, annotations } = head.virtualCluster
+  const source = { metadata: { annotations }, spec: head.virtualCluster.spec } as VirtualCluster
   // The backup replaces the source of a fork.
-  const { from: _from, ...spec } = head.virtualCluster.spec as VirtualCluster['spec']
-  return {
+  const { from: _from, ...spec } = selectOwnSpec(source)
+  return markOwnFields({
     apiVersion: 'tenantry.dev/v1alpha1',
     kind: 'VirtualCluster',
     metadata: {
@@ -246,10 +248,8 @@ function buildVirtualCluster({
       ...(!copy && labels && { labels }),
       annotations: { ...(!copy && annotations), ...own.annotations },
     },
-    spec: changeSpec(
-      copy ? (selectFields(spec, 'restoreAsCopy', true) as typeof spec) : spec,
-    ) as VirtualCluster['spec'],
-  }
+    spec: changeSpec(copy ? selectFields(spec, 'restoreAsCopy', true) : spec) as VirtualCluster['spec'],
+  })
 }
 
 /** Yields the lines of the backup at one position in a file. */
