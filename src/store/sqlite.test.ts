@@ -182,7 +182,7 @@ describe('sqliteStore', () => {
     // On a busy machine, the store may be idle for long enough to checkpoint before the files are copied.
     const { copy, revision } = await eventually('the files are copied before a checkpoint', async () => {
       const [file, target] = [newFile(), newFile()]
-      const original = await sqliteStore({ file })
+      const original = await sqliteStore({ file, maxLogBytes: 32 << 20 })
       const range = await original.open('a')
       await range.write(['a', 'b', 'c'].map((name) => put(`core/configmaps/d/${name}`, name.repeat(1 << 20))))
       mkdirSync(dirname(target))
@@ -191,10 +191,9 @@ describe('sqliteStore', () => {
       const isInLog = statSync(`${target}-wal`).size > 3 << 20 && statSync(target).size < 1 << 20
       return isInLog && { copy: target, revision: range.revision }
     })
-    const before = statSync(copy).size
     const store = await sqliteStore({ file: copy })
     assert.equal((await store.open('a')).revision, revision)
-    while (statSync(copy).size < before + (3 << 20)) await delay(10)
+    await eventually('the file has the values', () => statSync(copy).size > 3 << 20)
     await store.close()
   })
 
