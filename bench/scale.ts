@@ -8,7 +8,7 @@
  * Usage: node bench/scale.ts [LARGE] [SMALL]     the numbers of virtual clusters, by default 10000 and 1000
  */
 import { getMedian } from './figure.ts'
-import { compare, compareWithItself, format, report } from './report.ts'
+import { compare, compareWithItself, format, publish } from './report.ts'
 import { interleave } from './rounds.ts'
 import { Installation, type Cost } from './scale/installation.ts'
 
@@ -54,7 +54,7 @@ for (const step of steps)
 for (const step of steps) {
   const blocksMs = large.map((costs) => costs[step].longestBlockMs)
   const residentMiB = getMedian(large.map((costs) => costs[step].residentMiB))
-  report({
+  publish({
     name: `${STEPS[step]}: longest block of the event loop, ${format(LARGE)} clusters`,
     value: getMedian(blocksMs),
     unit: 'ms',

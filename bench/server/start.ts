@@ -21,7 +21,7 @@ export interface Server extends AsyncDisposable {
 
 /** Builds the published program, from which the embedded server is started. */
 export function build(): void {
-  const [run, script] = ['bin/run.js', 'scripts/build.ts'].map((file) => join(root, file))
+  const [run, script] = ['bin/run.js', 'scripts/tested.ts'].map((file) => join(root, file))
   const built = spawnSync(process.execPath, [run!, script!], { stdio: 'inherit' })
   if (built.status !== 0) process.exit(1)
 }
@@ -46,7 +46,15 @@ async function startEmbedded(store: 'sqlite' | 'memory', flags: readonly string[
   const file = join(dir, 'kubeconfig')
   const started = performance.now()
   const command = ['cluster', '--controllers', 'none', '--nodes', '0', '--store', store]
-  const args = [...flags, join(root, 'dist/cli/main.js'), ...command, '--data-dir', dir, '--write-kubeconfig', file]
+  const args = [
+    ...flags,
+    join(root, '.tests/program/dist/cli/main.js'),
+    ...command,
+    '--data-dir',
+    dir,
+    '--write-kubeconfig',
+    file,
+  ]
   const child = spawn(process.execPath, args, {
     stdio: ['ignore', 'pipe', 'inherit'],
     env: { ...process.env, NODE_COMPILE_CACHE: join(tmpdir(), 'tenantry-bench-cache') },
