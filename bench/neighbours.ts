@@ -8,6 +8,7 @@
  */
 import { startBaseline } from './neighbours/baseline.ts'
 import { open } from './neighbours/connection.ts'
+import { measureUndisturbed, waitForIdleMachine } from './neighbours/machine.ts'
 import { Program } from './neighbours/program.ts'
 import { compare, pause, percentile, report } from './report.ts'
 import { interleave } from './rounds.ts'
@@ -16,8 +17,11 @@ const ROUNDS = Number(process.argv[2] ?? 5)
 const SECONDS = Number(process.argv[3] ?? 1)
 const ENGINE = process.argv[4] ?? 'auto'
 const MAPS = '/api/v1/namespaces/default/configmaps'
-/** The load opens its connections and fills the server's queues in this time. */
-const SETTLE_MS = 500
+/**
+ * Gets run for this long before each case. A change of the load makes V8 compile their path again, and its threads then
+ * multiply the p99 of an idle server.
+ */
+const WARM_UP_SECONDS = 2
 
 await using server = new Program('server.ts', ENGINE)
 await using load = new Program('load.ts')
@@ -36,18 +40,19 @@ await withLoad('auto', async () => {
   // The new process compiles its hot paths.
   await pause(2 * SECONDS * 1000)
 })
-await timeGets(kubeconfigs.apart)
-await timeGets(kubeconfigs.quiet, 16)
+await timeGets(kubeconfigs.apart, 16, 2 * WARM_UP_SECONDS)
+await timeGets(kubeconfigs.quiet, 16, 2 * WARM_UP_SECONDS)
 const getMs = percentile(await timeGets(kubeconfigs.quiet), 0.5)
 
-const toP99 = async (times: Promise<number[]>): Promise<number> => percentile(await times, 0.99)
-const measureSingle = () => toP99(timeGets(kubeconfigs.quiet, 1, 2 * SECONDS))
-const measureEcho = () => toP99(baseline.trips(SECONDS, getMs))
+const measureP99 = (time: () => Promise<number[]>): Promise<number> =>
+  measureUndisturbed(async () => percentile(await time(), 0.99))
+const measureSingle = () => measureP99(() => timeGets(kubeconfigs.quiet, 1, 2 * SECONDS))
+const measureEcho = () => measureP99(() => baseline.trips(SECONDS, getMs))
 const measureAll = async () => ({
   single: await measureSingle(),
   echo: await measureEcho(),
-  concurrent: await toP99(timeGets(kubeconfigs.quiet, 16)),
-  apart: await toP99(timeGets(kubeconfigs.apart)),
+  concurrent: await measureP99(() => timeGets(kubeconfigs.quiet, 16)),
+  apart: await measureP99(() => timeGets(kubeconfigs.apart)),
 })
 type Round = Partial<Awaited<ReturnType<typeof measureAll>>> & { readonly rate: number }
 
@@ -87,8 +92,9 @@ function compareP99(what: string, rounds: readonly Round[], key: keyof Round, bo
 
 /** Adds the rate of the load's requests to the result. */
 async function withLoad<T>(tenant: string, measure: () => Promise<T>): Promise<T & { readonly rate: number }> {
+  if (tenant === 'nobody') await waitForIdleMachine()
   await load.send(`start ${tenant}`)
-  await pause(SETTLE_MS)
+  for (const atOnce of [16, 1]) await timeGets(kubeconfigs.quiet, atOnce, WARM_UP_SECONDS / 2)
   const [before, started] = [Number(await load.send('count')), performance.now()]
   const result = await measure()
   const rate = (Number(await load.send('count')) - before) / ((performance.now() - started) / 1000)

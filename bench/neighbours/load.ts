@@ -4,10 +4,8 @@
  * `count`. Each prints the number of requests that have been served so far.
  */
 import { spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { availableParallelism, setPriority } from 'node:os'
+import { setPriority } from 'node:os'
 import { createInterface } from 'node:readline'
-import { Worker } from 'node:worker_threads'
 import { open, type BenchRequest } from './connection.ts'
 
 const CONNECTIONS = 64
@@ -25,9 +23,7 @@ const kubeconfigs = JSON.parse((await lines.next()).value as string) as Record<s
 let served = 0
 let running: Promise<unknown> | undefined
 let stopped = true
-const spinners = new Int32Array(new SharedArrayBuffer(4))
 
-await startSpinners()
 process.stdout.write(`${lowerPriority()}\n`)
 for await (const line of { [Symbol.asyncIterator]: () => lines }) {
   const [command, name = ''] = line.split(' ')
@@ -35,32 +31,15 @@ for await (const line of { [Symbol.asyncIterator]: () => lines }) {
   if (command === 'fill') await fill(kubeconfig!)
   else if (command === 'start') {
     stopped = false
-    if (kubeconfig === undefined) setSpinning(true)
-    else running = Promise.all(Array.from({ length: CONNECTIONS }, (_, i) => work(kubeconfig, i)))
+    if (kubeconfig !== undefined)
+      running = Promise.all(Array.from({ length: CONNECTIONS }, (_, i) => work(kubeconfig, i)))
   } else if (command === 'stop') {
     stopped = true
-    setSpinning(false)
     await running
   }
   process.stdout.write(`${served}\n`)
 }
 process.exit()
-
-/**
- * A halted CPU is slow to wake, above all in a virtual machine, so any load would shorten round trips. Without a cluster,
- * `start` therefore keeps each CPU awake with a thread that yields to all other work.
- */
-function startSpinners(): Promise<unknown> {
-  const code = `const { workerData: flag } = require('node:worker_threads')
-    for (;;) if (Atomics.load(flag, 0) === 0) Atomics.wait(flag, 0, 0)`
-  const start = () => once(new Worker(code, { eval: true, workerData: spinners }), 'online')
-  return Promise.all(Array.from({ length: availableParallelism() }, start))
-}
-
-function setSpinning(isOn: boolean): void {
-  Atomics.store(spinners, 0, Number(isOn))
-  Atomics.notify(spinners, 0)
-}
 
 /**
  * In production, clients run on other machines and take no CPU from the server. A process that is merely niced keeps
