@@ -157,8 +157,8 @@ export class FairShare {
   }
 
   /** See {@link TimeSlicer.reserve}. */
-  reserve(cluster: string, durationMs?: number): void {
-    this.#timeSlicer.reserve(cluster, durationMs)
+  reserve(cluster: string): void {
+    this.#timeSlicer.reserve(cluster)
   }
 
   /** Announces work of a cluster that does not wait for a time slice. */

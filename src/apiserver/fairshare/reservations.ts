@@ -11,15 +11,13 @@
 
 /** How long a step reserves its tenant's share: about the time until the next step of the chain. */
 const GAP_MS = 10
-/** How long a new pod reserves the share. Its chain has one longer gap, in which the host works through its backlog. */
-export const POD_START_MS = 35
 /** How long a tenant counts as a holder after its last step. */
 const HOLD_MS = 50
 /** Bounds the memory, and how small the share of a busy tenant can get. */
 const MAX_HOLDERS = 16
 /** Reservations are occasional while they cover at most this part of the time. */
 const OCCASIONAL_SHARE = 0.5
-/** Bounds the credit and the debt against that part. A pause ends with the first reservation after twice this time. */
+/** Bounds the credit and the debt against that part. One pause lasts at most twice as long. */
 const MAX_CREDIT_MS = 30
 
 export class Reservations {
@@ -28,16 +26,13 @@ export class Reservations {
   /** The milliseconds by which reservations have stayed below their occasional share, at `#lastStepAt`. */
   #creditMs = 0
   #lastStepAt = -Infinity
-  /** How long shares are reserved after `#lastStepAt`. */
-  #reservedMs = 0
 
   /** Records a step of a light tenant's background work. */
-  add(id: string, now: number, durationMs: number = GAP_MS): void {
+  add(id: string, now: number): void {
     const passedMs = now - this.#lastStepAt
-    const earnedMs = passedMs * OCCASIONAL_SHARE - Math.min(passedMs, this.#reservedMs)
+    const earnedMs = passedMs * OCCASIONAL_SHARE - Math.min(passedMs, GAP_MS)
     this.#creditMs = Math.max(-MAX_CREDIT_MS, Math.min(MAX_CREDIT_MS, this.#creditMs + earnedMs))
     this.#lastStepAt = now
-    this.#reservedMs = Math.max(durationMs, this.#reservedMs - passedMs)
     this.#steps.delete(id)
     this.#steps.set(id, now)
     if (this.#steps.size > MAX_HOLDERS) this.#steps.delete(this.#steps.keys().next().value!)
@@ -55,7 +50,7 @@ export class Reservations {
 
   /** Returns the number of tenants whose share is reserved now. */
   count(now: number): number {
-    if (now >= this.#lastStepAt + this.#reservedMs) return 0
+    if (now >= this.#lastStepAt + GAP_MS) return 0
     for (const [id, at] of this.#steps) {
       if (now < at + HOLD_MS) break
       this.#steps.delete(id)

@@ -226,11 +226,11 @@ export class TimeSlicer {
   }
 
   /** Records a step of a tenant's pod or controller, for which busy tenants yield. Returns false if the tenant is busy. */
-  reserve(id: string, durationMs?: number): boolean {
+  reserve(id: string): boolean {
     const now = this.#clock()
     if (this.#isBusy(id, now)) return false
     this.#meet(id, now)
-    this.#reservations.add(id, now, durationMs)
+    this.#reservations.add(id, now)
     return true
   }
 

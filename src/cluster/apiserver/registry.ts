@@ -3,7 +3,6 @@ import { createApi, type Registry, type Reviewer } from '../../apiserver/registr
 import type { AdmissionPlugin } from '../../apiserver/admission/contract.ts'
 import { defaultPlugins } from '../../apiserver/admission/plugins.ts'
 import type { PodGuard } from '../../apiserver/admission/pod-guard.ts'
-import { POD_START_MS } from '../../apiserver/fairshare/reservations.ts'
 import { QuotaLedger } from '../../apiserver/cluster-quota/ledger.ts'
 import type { TokenSource } from '../../apiserver/authn/bearer.ts'
 import { BearerTokens } from '../authentication/bearer-tokens.ts'
@@ -93,7 +92,7 @@ function reserveOnPodWrites({ runtime, id }: ClusterOptions): AdmissionPlugin {
     name: 'FairShare',
     handles: (operation, { group, resource }) =>
       group === '' && resource === 'pods' && (operation === 'CREATE' || operation === 'UPDATE'),
-    validate: ({ operation }) => runtime.fairShare.reserve(id, operation === 'CREATE' ? POD_START_MS : undefined),
+    validate: () => runtime.fairShare.reserve(id),
   }
 }
 
