@@ -16,6 +16,8 @@ const faults: readonly (readonly [number, InjectedFault])[] = [
   [5, { code: 502 }],
   [7, { code: 504, after: true }],
 ]
+/** Other requests take the good turns by chance, and the back-off of a watch doubles until it outlasts the test. */
+const MAX_FAILED_READS_IN_A_ROW = 3
 
 suite('a connection to the host that loses requests and responses', () => {
   let host: ManagedHost
@@ -31,11 +33,15 @@ suite('a connection to the host that loses requests and responses', () => {
     gateway.cuts = true
     let count = 0
     let sliceLists = 0
+    const failedReads = new Map<string, number>()
     gateway.fault = (request) => {
       count++
       // Two requests of the start fail more often than the client retries by itself.
       const isDown = count <= 6 || (request.endsWith('/default/endpointslices') && ++sliceLists <= 6)
-      const fault = isDown ? { code: 502 } : faults.find(([each]) => count % each === 0)?.[1]
+      const failures = failedReads.get(request) ?? 0
+      const due = failures < MAX_FAILED_READS_IN_A_ROW ? faults.find(([each]) => count % each === 0)?.[1] : undefined
+      const fault = isDown ? { code: 502 } : due
+      if (request.startsWith('GET ')) failedReads.set(request, fault === undefined ? 0 : failures + 1)
       if (fault !== undefined) injected.add(fault.code)
       return fault
     }
