@@ -52,6 +52,12 @@ export function joinRuns({ runs }: SectionRecord): { published: Figure[]; withhe
   return { published, withheld }
 }
 
+/** Whether every run has missed the goal of a figure. That verdict holds even if the runs disagree on the ratio. */
+export function isAlwaysMissed({ runs }: SectionRecord, name: string): boolean {
+  const isMissed = (one: Figure): boolean => isComparison(one) && getCostRatio(one) > (one.goal ?? Infinity)
+  return runs.every((run) => run.some((one) => one.name === name && isMissed(one)))
+}
+
 function isReproduced(runs: readonly Comparison[]): boolean {
   const ratios = runs.map(getCostRatio)
   return ratios.length > 1 && Math.max(...ratios) <= Math.min(...ratios) * (1 + TOLERANCE)

@@ -1,7 +1,7 @@
 /** Renders docs/reference/benchmarks.md from the recorded figures. */
 import { getCostRatio, getCostRatios, getMedian, isComparison, type Comparison, type Figure } from '../figure.ts'
 import { format } from '../report.ts'
-import { isComplete, joinRuns, TOLERANCE, type Records, type SectionRecord } from './record.ts'
+import { isAlwaysMissed, isComplete, joinRuns, TOLERANCE, type Records, type SectionRecord } from './record.ts'
 import { formatCommand, SECTIONS, type Section } from './sections.ts'
 import { renderSizing } from './sizing.ts'
 
@@ -29,12 +29,13 @@ function renderSection(section: Section, record: SectionRecord | undefined): str
   if (record === undefined || !isComplete(record))
     return `## ${title}\n\n${commands}. ${method}\n\nThis section has no confirmed figures.\n`
   const { published, withheld } = joinRuns(record)
+  const names = withheld.map((name) => `"${name}"${isAlwaysMissed(record, name) ? ' (**goal missed** in both)' : ''}`)
   const comparisons = published.filter(isComparison)
   return [
     `## ${title}\n\n${commands} on commit ${record.commit}. ${method}\n`,
     ...(published.length > 0 ? [renderTable(section, published)] : []),
     ...(withheld.length > 0
-      ? [`Not published, because the runs differ by more than ${TOLERANCE_TEXT}: "${withheld.join('", "')}".\n`]
+      ? [`Not published, because the runs differ by more than ${TOLERANCE_TEXT}: ${names.join(', ')}.\n`]
       : []),
     ...(hasPlot && comparisons.length > 0 ? [renderPlot(comparisons)] : []),
   ].join('\n')

@@ -62,11 +62,12 @@ test('joinRuns withholds a ratio unless a second run confirms it within 15 %', (
 test('renderPage gives the median, the range and the verdict of a ratio, and no figure of a withheld one', () => {
   const createRun = (other: number) => [
     createComparison([20, 30, 50], { goal: 0.25 }),
-    createComparison([other, other, other], { name: 'b' }),
+    createComparison([other, other, other], { name: 'b', goal: 0.015 }),
+    createComparison([other, other, other], { name: 'c', goal: 0.005 }),
   ]
   const page = renderPage({ ...JSON.parse(read('bench/figures.json')), DNS: createRecord(createRun(1), createRun(2)) })
   assert.ok(page.includes('| a | 30 ms | 100 ms | 0.30 | 0.20 to 0.50 | 0.25, missed |\n\nNot published'))
-  assert.match(page, /differ by more than 15 %: "b"/)
+  assert.match(page, /differ by more than 15 %: "b", "c" \(\*\*goal missed/)
 })
 
 test('every recorded run passes its controls', () => {
