@@ -254,7 +254,7 @@ function createAuditor(audit: ClusterOptions['audit'], runtime: Runtime): Return
   return audit === undefined ? undefined : auditor({ ...audit, now: createHighResolutionClock(runtime.now) })
 }
 
-function startQuotaView({ clock, log }: Runtime, range: Range, ledger: QuotaLedger): QuotaView {
+function startQuotaView({ clock, timerBudget, log }: Runtime, range: Range, ledger: QuotaLedger): QuotaView {
   const onError = (error: unknown) => log.warn('failed to publish quota usage', { error: String(error) })
-  return new QuotaView({ range, ledger, clock, uuid, onError })
+  return new QuotaView({ range, ledger, clock, budget: timerBudget, uuid, onError })
 }

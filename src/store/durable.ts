@@ -24,6 +24,7 @@ import { memoryPressure } from './pressure.ts'
 import { StoredRange, type RangeOwner, type Transaction } from './range.ts'
 import { copyLastKey, readRows, removed, rowSize, tombstone, writeRow } from './frame.ts'
 import { scanInKeyOrder } from './scan.ts'
+import { TimeBudget } from './time-budget.ts'
 import type { Usage } from './usage.ts'
 
 /** Creates a store on a backend. Closing the store closes the backend. */
@@ -43,6 +44,8 @@ const MAX_GATHER_TICKS = 4
  * often needs several consecutive commits.
  */
 const EAGER_COMMIT_TRANSACTIONS = 8
+/** A backend's reply can arrive while the previous one is published, and Node then delivers it without an I/O poll. */
+const EAGER_COMMIT_BUDGET_MS = 5
 /** The number of transactions that a keyspace adds to a commit before the next keyspace is served. */
 const TRANSACTIONS_PER_ROUND = 32
 
@@ -106,6 +109,7 @@ class DurableStore implements Store, RangeOwner {
   /** The row buffer. Only one commit runs at a time, so reusing the buffer avoids garbage. */
   #memory = new SharedArrayBuffer(64 << 10)
   #scheduled = false
+  readonly #eagerBudget = new TimeBudget(EAGER_COMMIT_BUDGET_MS, () => performance.now())
   /** The numbers of transactions that were submitted, and that have left their queue. */
   #submitted = 0
   #taken = 0
@@ -437,7 +441,7 @@ class DurableStore implements Store, RangeOwner {
     const transactions = rejected === undefined ? batch.transactions : this.#abortRejected(batch, rejected)
     // Under load the backend starts the next commit while this one is published. Otherwise the next commit waits for the
     // end of the tick and includes its writes, because a message to the backend costs more than a write.
-    if (this.#hasMany) this.#flush()
+    if (this.#hasMany && this.#eagerBudget.waitIfExhausted() === undefined) this.#flush()
     else this.#schedule()
     for (const transaction of transactions) {
       this.#withHistory.add(transaction.range)

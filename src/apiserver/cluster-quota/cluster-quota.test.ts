@@ -145,7 +145,9 @@ test('usage is published as a ResourceQuota that is restored after edits and enf
     after: (_: number, run: () => void) => ((due = run), () => (due = undefined)),
   }
   const fail = (error: unknown): void => assert.fail(String(error))
-  const view = new QuotaView({ range, ledger, clock, uuid: () => 'a-uid', onError: fail })
+  let turn
+  const budget = { waitForTurn: () => turn?.promise }
+  const view = new QuotaView({ range, ledger, clock, budget, uuid: () => 'a-uid', onError: fail })
   const target = cluster.target('v1/resourcequotas', 'default', 'tenantry')
   const readQuota = async () => {
     for (let run = due; run !== undefined; run = due) {
@@ -163,7 +165,13 @@ test('usage is published as a ResourceQuota that is restored after edits and enf
   await cluster.api.patch(call, target, 'merge', { spec: { hard: { pods: '100', secrets: '0' } } })
   await cluster.create('v1/secrets', { metadata: { name: 's', namespace: 'default' } })
   assert.deepEqual((await readQuota())!['spec'], { hard: { pods: '1' } })
+  turn = Promise.withResolvers()
   ledger.set({})
+  assert.notEqual(await readQuota(), undefined, 'the write waits for its turn')
+  turn.resolve()
+  await turn.promise
+  turn = undefined
+  await new Promise(setImmediate)
   assert.equal(await readQuota(), undefined)
   await cluster.create('v1/resourcequotas', {
     metadata: { name: 'tenantry', namespace: 'default' },

@@ -6,6 +6,7 @@ import type { Clock } from '../../client/clock.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { RevisionMismatchError, type Range } from '../../store/contract.ts'
+import type { TimeBudget } from '../../store/time-budget.ts'
 import { objectOf } from '../contract.ts'
 import { createEncoder, orderedMeta, createReencoder } from '../registry/stored.ts'
 import { isMirroredFromHost, CLUSTER_QUOTA_NAME, VIEW_ANNOTATION } from './contract.ts'
@@ -22,6 +23,7 @@ export interface QuotaViewOptions {
   readonly range: Range
   readonly ledger: QuotaLedger
   readonly clock: Clock
+  readonly budget: Pick<TimeBudget, 'waitForTurn'>
   readonly uuid: () => string
   onError(error: unknown): void
 }
@@ -52,7 +54,10 @@ export class QuotaView {
   }
 
   async #write(): Promise<void> {
-    const { range, ledger, clock, uuid } = this.#options
+    const { range, ledger, clock, budget, uuid } = this.#options
+    const turn = budget.waitForTurn()
+    if (turn !== undefined) await turn
+    if (this.#stopped) return
     const entry = range.latest(KEY)
     const there = entry === undefined ? undefined : objectOf(entry)
     // The tenant created a ResourceQuota with that name.

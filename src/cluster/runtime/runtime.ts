@@ -6,6 +6,7 @@ import { registerQueueMetrics } from './queue-metrics.ts'
 import { FairShare } from '../../apiserver/fairshare/fairshare.ts'
 import { Registry } from '../../apiserver/metrics/registry.ts'
 import { waitMetrics, type WaitMetrics } from '../../apiserver/metrics/waits.ts'
+import { TimeBudget } from '../../store/time-budget.ts'
 import { every, systemClock, type Clock } from '../../client/clock.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { ControllerEngine } from '../../controllers/engine.ts'
@@ -29,6 +30,7 @@ export interface RuntimeOptions {
 export const HISTORY_RETENTION_MS = 5 * 60_000
 /** The interval of compaction and periodic tasks. */
 const MAINTENANCE_INTERVAL_MS = 60_000
+const TIMER_BUDGET_MS = 5
 /** The history that each cluster keeps when memory is short. */
 const SHORT_HISTORY_BYTES = 256 << 10
 /** Memory is short for every process of a cgroup that has used this share of its limit. */
@@ -58,6 +60,8 @@ export class Runtime {
   readonly fairShare: FairShare
   /** Must be notified of each request. */
   readonly idleGc: IdleGc = new IdleGc()
+  /** For the work of timers that each cluster has. Node runs all timers that are due in one event-loop tick. */
+  readonly timerBudget: TimeBudget = new TimeBudget(TIMER_BUDGET_MS, () => performance.now())
   /** Runs the periodic tasks of all clusters. */
   readonly maintenance: MaintenanceScheduler
   /** Staggers the start of clusters that an earlier process has used. */

@@ -2,7 +2,7 @@
 import type { Clock } from '../../client/clock.ts'
 import type { Informer, InformerEvent } from '../../client/contract.ts'
 import type { FairQueue, Taken } from '../../client/queue.ts'
-import { TimeBudget } from '../../client/time-budget.ts'
+import { TimeBudget } from '../../store/time-budget.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'

@@ -7,7 +7,7 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import { defaultLimits } from '../../apiserver/transport/limits.ts'
 import { forEachInBatches } from '../../client/batches.ts'
-import { TimeBudget } from '../../client/time-budget.ts'
+import { TimeBudget } from '../../store/time-budget.ts'
 import type { ProxiedConnections } from '../../cluster/contract.ts'
 import { callPeer, spliceToPeer, TCP_OPTIONS, type PeerAddress } from './peer-link.ts'
 

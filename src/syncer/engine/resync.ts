@@ -1,7 +1,7 @@
 /** Periodically compares all tenant objects with the host, to find the changes that watch events have missed. */
 import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import { every, type Clock } from '../../client/clock.ts'
-import { TimeBudget } from '../../client/time-budget.ts'
+import { TimeBudget } from '../../store/time-budget.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { HostWatch } from './host-watch.ts'
 import type { Host } from '../host/host.ts'

@@ -1,5 +1,5 @@
 /** Takes work from the queues within a time budget, and retries and tracks the work that fails. */
-import { TimeBudget } from '../../client/time-budget.ts'
+import { TimeBudget } from '../../store/time-budget.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { Session } from '../tenant/session.ts'
 import type { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'

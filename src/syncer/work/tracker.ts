@@ -11,7 +11,7 @@
  */
 import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import type { Clock } from '../../client/clock.ts'
-import { TimeBudget } from '../../client/time-budget.ts'
+import { TimeBudget } from '../../store/time-budget.ts'
 import { QUEUED, THROTTLED, UNANSWERED, type Blocker } from './blocker.ts'
 
 const TICK_MS = 500
