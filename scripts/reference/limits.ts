@@ -1,6 +1,6 @@
 /** The rows of the limits reference page. The numbers come from the code that enforces them. */
 import { MAX_EVALUATION_MS } from '../../src/apiserver/admission/policies/time-slicing.ts'
-import { MAX_DISCOVERY_BYTES } from '../../src/apiserver/aggregation/remote-discovery.ts'
+import { MAX_DISCOVERY_BYTES, MAX_LEGACY_RESOURCES } from '../../src/apiserver/aggregation/remote-discovery.ts'
 import { MAX_OPENAPI_BYTES } from '../../src/apiserver/aggregation/remote-openapi.ts'
 import { MAX_PREFIX_CHARACTERS } from '../../src/apiserver/connect/paths.ts'
 import { MAX_QUEUED_FRAMES } from '../../src/client/streams/frame-writer.ts'
@@ -202,6 +202,11 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'Decoded size of the discovery of all aggregated API servers',
     mebibytes(MAX_DISCOVERY_BYTES),
     'Further group versions are listed as stale and without resources, and the manager logs a warning',
+  ],
+  [
+    'Resources in one version of an aggregated server that has only legacy discovery',
+    number(MAX_LEGACY_RESOURCES),
+    'The version is listed as stale, and the manager logs a warning',
   ],
   [
     'OpenAPI documents and indexes of all aggregated API servers',

@@ -158,7 +158,8 @@ export function createApiServer(
   const authenticate = createAuthenticator(options, identity, identities, bearers, metrics)
   const own = createClientCertificates(identity, now)
   const quotaView = podPolicy.ledger && startQuotaView(runtime, range, podPolicy.ledger)
-  const aggregator = new Aggregator({ range, catalog, api, dialer, client: own.frontProxy, log, now, uuid, onlyReads })
+  const backends = { dialer, client: own.frontProxy, yieldIfDue: () => runtime.fairShare.yieldIfDue(options.id) }
+  const aggregator = new Aggregator({ ...backends, range, catalog, api, log, now, uuid, onlyReads })
   const trust = syncAuthenticationConfigMap({
     range,
     api,

@@ -11,7 +11,6 @@ import { StatusError } from '../../machinery/status.ts'
 import type { Range } from '../../store/contract.ts'
 import type { Api, UserInfo } from '../contract.ts'
 import { objectOf } from '../contract.ts'
-import type { Dialer } from '../dial/contract.ts'
 import type { Documents, HttpLog } from '../http/contract.ts'
 import { after } from '../http/timers.ts'
 import type { OpenApiDocuments } from '../openapi/documents.ts'
@@ -19,7 +18,7 @@ import type { RenderedDocument } from '../openapi/rendered.ts'
 import type { LiveCatalog } from '../registry/catalog.ts'
 import { APISERVICE_PREFIX, conditionsOf, hasSameBackend, serviceKey, type RemoteService } from './apiservice.ts'
 import { checkAvailability, type Availability } from './availability.ts'
-import { Backends, type ProxyClient } from './backend.ts'
+import { Backends, type BackendsOptions } from './backend.ts'
 import type { Aggregation } from './contract.ts'
 import { mergedDiscovery, type RemoteGroups } from './discovery.ts'
 import { mergedOpenApi, type RemoteSpecs } from './openapi.ts'
@@ -30,13 +29,10 @@ import { ApiServices } from './services.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 import { getTransitionTime } from '../../machinery/conditions.ts'
 
-export interface AggregatorOptions {
+export interface AggregatorOptions extends BackendsOptions {
   readonly range: Range
   readonly catalog: LiveCatalog
   readonly api: Pick<Api, 'update'>
-  readonly dialer: Dialer
-  /** The client certificate that identifies this server to aggregated servers. */
-  readonly client: ProxyClient
   readonly log: HttpLog
   /** Whether a kube-apiserver writes the APIServices and their status. @default false */
   readonly onlyReads?: boolean
@@ -94,7 +90,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
 
   constructor(options: AggregatorOptions) {
     this.#options = options
-    this.#backends = new Backends(options.dialer, options.client)
+    this.#backends = new Backends(options)
     this.#discovery = new RemoteDiscovery(this.#backends, options.log)
     this.#openapi = new RemoteOpenApi(this.#backends, options.log)
     this.#services = new ApiServices(options)
@@ -323,7 +319,8 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     await this.#writeAvailability(remote.name, verdict)
     const now = this.#byName(remote.name)
     if (now === undefined) return
-    if (documents) await this.#refresh(now)
+    // A change of the availability has scheduled a refresh of its own.
+    if (documents && now.available === remote.available) await this.#refresh(now)
     if (verdict.status === 'True') this.#failures.delete(remote.name)
     else if (verdict.reason === 'FailedDiscoveryCheck') this.#again(remote.name, documents)
   }

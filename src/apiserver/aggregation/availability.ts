@@ -3,6 +3,7 @@ import type { Condition } from '../../machinery/conditions.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
+import { isResponseTooLarge } from '../dial/errors.ts'
 import type { RemoteService } from './apiservice.ts'
 import type { Backends } from './backend.ts'
 
@@ -73,7 +74,10 @@ export async function checkAvailability(
   if (wrong !== undefined) return wrong
   const path = remote.group === '' ? `/api/${remote.version}` : `/apis/${remote.group}/${remote.version}`
   try {
-    await probe(backends, remote, path).catch(() => others(backends, remote, path))
+    await probe(backends, remote, path).catch((error: unknown) => {
+      if (isResponseTooLarge(error)) throw error
+      return others(backends, remote, path)
+    })
     return { status: 'True', reason: 'Passed', message: 'all checks passed' }
   } catch (error) {
     return missing('FailedDiscoveryCheck', error instanceof Error ? error.message : String(error))

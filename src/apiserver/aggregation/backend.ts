@@ -21,19 +21,33 @@ const CONNECT = 10_000
 const IDLE = 8
 const IDLE_FOR = 60_000
 
+export interface BackendsOptions {
+  readonly dialer: Dialer
+  /** The client certificate that identifies this server to aggregated servers. */
+  readonly client: ProxyClient
+  /** Requests a time slice of the cluster: see FairShare. */
+  readonly yieldIfDue: () => Promise<void> | undefined
+}
+
 export class Backends {
   readonly #dialer: Dialer
   readonly #client: ProxyClient
+  readonly #yieldIfDue: BackendsOptions['yieldIfDue']
   /** Keyed by APIService name, because each APIService has its own TLS settings. */
   readonly #agents = new Map<string, DialedAgent>()
 
-  constructor(dialer: Dialer, client: ProxyClient) {
+  constructor({ dialer, client, yieldIfDue }: BackendsOptions) {
+    this.#yieldIfDue = yieldIfDue
     this.#dialer = dialer
     this.#client = client
   }
 
-  /** Sends a short GET as this server and buffers the response. @throws Error from the dialer */
-  call(
+  /**
+   * Sends a short GET as this server and buffers the response. It resolves within a time slice, because a tenant's server
+   * decides how long the caller decodes.
+   * @throws Error from the dialer
+   */
+  async call(
     remote: RemoteService,
     path: string,
     {
@@ -44,7 +58,7 @@ export class Backends {
   ): Promise<CallResponse> {
     const mark = path.indexOf('?')
     const bare = mark < 0 ? path : path.slice(0, mark)
-    return this.#dialer.call({
+    const response = await this.#dialer.call({
       ...this.#trust(remote),
       destination: { service: { ...remote.service, path: bare } },
       method: 'GET',
@@ -53,6 +67,8 @@ export class Backends {
       timeout,
       maxResponseBytes,
     })
+    await this.#yieldIfDue()
+    return response
   }
 
   /** @throws Error when the server is unreachable or disconnects before its response starts */

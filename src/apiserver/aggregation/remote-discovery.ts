@@ -12,6 +12,8 @@ const MAX_RESPONSE_BYTES = 2 * 1024 * 1024
 const MAX_SERVICES = 16
 /** The decoded size of all served entries of a cluster, and again of all cached responses. */
 export const MAX_DISCOVERY_BYTES = 4 << 20
+/** Includes subresources. The conversion makes a short entry several times larger; the core group has about 40. */
+export const MAX_LEGACY_RESOURCES = 2048
 const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 
 /** APIVersionDiscovery, as it appears in an aggregated document. */
@@ -106,7 +108,11 @@ export class RemoteDiscovery {
               freshness: 'Stale',
             }
           : { version: remote.version, ...known(resources), freshness: 'Current' }
-    } catch {
+    } catch (error) {
+      this.#log.warn('cannot read the discovery of an APIService, so it is listed as stale', {
+        name: remote.name,
+        error: String(error),
+      })
       const last = this.#fetched.get(serviceKey(remote))?.versions.get(key)
       now = { version: remote.version, ...known(last ?? before?.resources), freshness: 'Stale' }
     }
@@ -162,6 +168,10 @@ export class RemoteDiscovery {
     const { resources = [] } = parseUntrustedJson(response.body.toString('utf8')) as {
       resources?: readonly LegacyResource[]
     }
+    if (resources.length > MAX_LEGACY_RESOURCES)
+      throw new Error(
+        `${path} lists more than ${MAX_LEGACY_RESOURCES} resources; serve fewer, or serve aggregated discovery`,
+      )
     return fromLegacy(resources, remote)
   }
 }

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MAX_DISCOVERY_BYTES, RemoteDiscovery } from './remote-discovery.ts'
+import { setImmediate } from 'node:timers/promises'
+import { put } from '../../store/contract.suite.ts'
+import { memoryStore } from '../../store/memory.ts'
+import { ResponseTooLargeError } from '../dial/buffered-request.ts'
+import { checkAvailability } from './availability.ts'
+import { Backends } from './backend.ts'
+import { MAX_DISCOVERY_BYTES, MAX_LEGACY_RESOURCES, RemoteDiscovery } from './remote-discovery.ts'
 import { MAX_OPENAPI_BYTES, RemoteOpenApi } from './remote-openapi.ts'
 
 const LONG = 'a'.repeat(1_000_000)
@@ -23,7 +29,11 @@ function start(Cache, find) {
     const responseHeaders = { 'content-type': headers.accept, etag: 'a' }
     return { status: found ? 200 : 404, headers: responseHeaders, body: Buffer.from(JSON.stringify(found ?? {})) }
   }
-  return { cache: new Cache({ call }, { warn: (text) => warnings.push(text) }), warnings, conditional }
+  return {
+    cache: new Cache({ call }, { warn: (text, { error = '' } = {}) => warnings.push(text + error) }),
+    warnings,
+    conditional,
+  }
 }
 
 const buildDiscovery = (name) => ({
@@ -63,4 +73,36 @@ test('RemoteOpenApi counts the v3 indexes in its limit', async () => {
   assert.ok(cache.url(remotes[0]))
   assert.ok(cache.url(remotes.at(-1)) === undefined)
   assert.match(warnings[0], /limit of 16 MiB/)
+})
+
+test('RemoteDiscovery converts no legacy document with too many resources, and logs the cause', async () => {
+  const resources = Array.from({ length: MAX_LEGACY_RESOURCES + 1 }, (_, n) => ({ name: `r${n}` }))
+  const { cache, warnings } = start(RemoteDiscovery, (_, path) => (path === '/apis' ? undefined : { resources }))
+  const [remote] = listRemotes(1)
+  await cache.refresh(remote)
+  assert.equal(cache.entry(remote).freshness, 'Stale')
+  assert.match(warnings[0], /g0\/v1 lists more than 2048 resources/)
+  resources.pop()
+  await cache.refresh(remote)
+  assert.equal(cache.entry(remote).resources.length, MAX_LEGACY_RESOURCES)
+})
+
+test('Backends passes a response on only in a time slice of the cluster', async () => {
+  const slice = Promise.withResolvers()
+  const backends = new Backends({ dialer: { call: async () => 'response' }, yieldIfDue: () => slice.promise })
+  const response = backends.call(listRemotes(1)[0], '/apis', {})
+  assert.equal(await Promise.race([response, setImmediate('waits')]), 'waits')
+  slice.resolve()
+  assert.equal(await response, 'response')
+})
+
+test('checkAvailability tries other endpoints, but does not download an oversized response again', async (t) => {
+  const range = await memoryStore().open('a')
+  await range.write([put('core/services/default/s0', '{"metadata":{},"spec":{"type":"ExternalName"}}')])
+  const countCalls = async (cause) => {
+    const call = t.mock.fn(() => Promise.reject(new Error('failed', { cause })))
+    assert.equal((await checkAvailability(range, { call }, listRemotes(1)[0])).reason, 'FailedDiscoveryCheck')
+    return call.mock.callCount()
+  }
+  assert.deepEqual([await countCalls(new Error('EOF')), await countCalls(new ResponseTooLargeError())], [5, 1])
 })

@@ -2,6 +2,7 @@
 import { isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { ResponseTooLargeError } from './buffered-request.ts'
 
 /** The error for an expired deadline. */
 export const DEADLINE_EXCEEDED = 'context deadline exceeded'
@@ -104,6 +105,10 @@ function wrongName(names: string | undefined, subject: string | undefined, wante
   }
   return `certificate is valid for ${held.join(', ')}, not ${wanted}`
 }
+
+/** Whether an error, or one of its causes, is that of a response above the caller's limit. */
+export const isResponseTooLarge = (error: unknown): boolean =>
+  error instanceof Error && (error instanceof ResponseTooLargeError || isResponseTooLarge(error.cause))
 
 /** Describes a failure after the request was sent. `limit` is the maximum response size in bytes. */
 export function describeResponseFailure(error: unknown, limit: number): Error {
