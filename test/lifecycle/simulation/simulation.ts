@@ -213,11 +213,24 @@ export class Simulation implements SimulatedSystem {
     this.#countdown = { turns, name, fault }
     this.#lastName = name
     await operation()
-    await this.#loop.run(1000, () => this.#countdown === undefined)
+    await this.#waitForFault()
     this.#injectFault()
   }
 
   async settle(check: (name: Name, view: View) => void): Promise<void> {
+    // Some operations settle between their steps. Their fault must leave the manager the whole time to recover.
+    if (this.#countdown !== undefined) await this.#waitForFault()
+    const countdown = this.#countdown
+    this.#countdown = undefined
+    await this.#settleUndisturbed(check)
+    this.#countdown = countdown
+  }
+
+  async #waitForFault(): Promise<void> {
+    await this.#loop.run(1000, () => this.#countdown === undefined)
+  }
+
+  async #settleUndisturbed(check: (name: Name, view: View) => void): Promise<void> {
     await this.#loop.run(SETTLE_MS)
     for (const name of NAMES) check(name, this.#view(name))
     this.#invariants.checkSettled()
