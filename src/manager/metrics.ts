@@ -99,15 +99,17 @@ export function budgetMetrics(registry: Registry, getBudget: () => MemoryBudget)
     { name: 'tenantry_memory_waiting_virtual_clusters', help: 'Virtual clusters that do not fit into memory.' },
     () => getBudget().waitingCount,
   )
-  let shown: string[] = []
+  let shown = new Set<string>()
   registry.onRender(() => {
-    for (const label of shown) for (const gauge of [used, limit]) gauge.delete([label])
-    shown = []
+    const departed = shown
+    shown = new Set()
     for (const { namespace, name, storedBytes, limitBytes } of getBudget().accounts.values()) {
       const label = `${namespace}/${name}`
       used.set(storedBytes, [label])
       limit.set(limitBytes, [label])
-      shown.push(label)
+      shown.add(label)
+      departed.delete(label)
     }
+    for (const label of departed) for (const gauge of [used, limit]) gauge.delete([label])
   })
 }

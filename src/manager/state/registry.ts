@@ -83,9 +83,8 @@ export class StateRegistry {
   readonly #leftovers = new Map<StateId, string | undefined>()
 
   private constructor(options: StateRegistryOptions) {
-    const { entries, virtualClusters, onHost } = options
+    const { entries, onHost } = options
     this.#options = options
-    virtualClusters.addIndex('uid', (object) => [object.metadata.uid!])
     entries.follow((key, value) => this.#apply(key, value))
     for (const [label, owners] of onHost) {
       const id = toStateId(label)
@@ -99,6 +98,8 @@ export class StateRegistry {
   static async open(options: StateRegistryOptions): Promise<StateRegistry> {
     const registry = new StateRegistry(options)
     await registry.loadStoredIds()
+    // The constructor has read an entry for each virtual cluster, so this pass gets another tick.
+    options.virtualClusters.addIndex('uid', (object) => [object.metadata.uid!])
     return registry
   }
 
