@@ -10,7 +10,7 @@ test('durableStore lets the event loop poll between the commits of a long queue'
   const range = await store.open('a')
   let elapsedMs = 0
   t.mock.method(performance, 'now', () => elapsedMs)
-  const publishedAtPoll = Promise.withResolvers()
+  const publishedAtPoll = Promise.withResolvers<number>()
   range.watch('', range.revision, () => {
     if (elapsedMs++ === 0) setImmediate(() => publishedAtPoll.resolve(range.list('').entries.length))
   })
