@@ -12,6 +12,10 @@ while :; do
 done
 tenantry_root=$(CDPATH='' cd -P -- "${tenantry_file%/*}/.." && pwd) || exit
 tenantry_node=$tenantry_root/libexec/node
+if [ ! -e "$tenantry_node" ]; then
+  echo "tenantry: $tenantry_node is missing; extract the whole archive again." >&2
+  exit 1
+fi
 
 # Minimal systems lack libatomic. Only they get the archive's copy, because the user's commands inherit the variable.
 if [ -d "$tenantry_root/lib/fallback" ] && ! "$tenantry_node" --version >/dev/null 2>&1; then

@@ -74,13 +74,13 @@ export function budgetMetrics(registry: Registry, getBudget: () => MemoryBudget)
   const labels = ['virtual_cluster']
   const used = registry.gauge({
     name: 'tenantry_store_used_bytes',
-    help: 'Data that a virtual cluster stores, without events.',
+    help: 'Data that a virtual cluster stores, without events. Only clusters whose data is in memory have a series.',
     labels,
     series: Infinity,
   })
   const limit = registry.gauge({
     name: 'tenantry_store_limit_bytes',
-    help: 'Data that a virtual cluster may store.',
+    help: 'Data that a virtual cluster may store. A change shows once the cluster runs.',
     labels,
     series: Infinity,
   })

@@ -73,7 +73,9 @@ test('a fork and a restore are rejected if they exceed the quota of the class', 
   )
   await source.deleteCollection(resources.pods, inDefault)
   await setSpec('source', { className: 'small' })
-  assert.match((await run(`restore ${file}`)).stderr, exceeded)
+  const { stderr } = await run(`restore ${file}`)
+  assert.match(stderr, exceeded)
+  assert.match(stderr, /current spec of virtual cluster "source".*tenantry create .*source.* --upgrade/)
   assert.deepEqual((await source.list(resources.pods)).items, [])
 })
 

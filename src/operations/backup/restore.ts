@@ -134,9 +134,11 @@ export async function restoreBackup(
     await target?.undo().catch(() => undefined)
     if (oversizedKeys.length > skipped.size)
       host.notify('note: "tenantry restore --skip-oversized" leaves out the objects that are too large')
-    if (target?.created === true && /spec\.(isolation|storeLimit)/.test(String(error)))
+    if (target !== undefined && /spec\.(isolation|storeLimit)/.test(String(error)))
       host.notify(
-        'note: "tenantry restore --set KEY=VALUE" changes the saved spec, as in --set isolation.quota.pods=50',
+        target.created
+          ? 'note: "tenantry restore --set KEY=VALUE" changes the saved spec, as in --set isolation.quota.pods=50'
+          : `note: the backup must fit the current spec of virtual cluster "${name}"; change it with "${host.again(`create ${name} --upgrade`)} --set …"`,
       )
     throw toCliError(error, `cannot restore virtual cluster "${name}"`)
   }
