@@ -102,6 +102,11 @@ export const EXAMPLES: Examples = {
     ['backUp', 'a'],
     ['restore', 'a'],
   ],
+  'recent traffic keeps a cluster awake after wakeOnTraffic is turned off': [
+    ['create', 'a', { traits: ['sleep'] }],
+    ['idleWithTraffic', 'a'],
+    ['toggleWakeOnTraffic', 'a'],
+  ],
   'a failed resume does not bind a cluster to its class as if it were new': [
     ['create', 'a', { traits: ['paused'] }],
     ['invalidate', 'a'],

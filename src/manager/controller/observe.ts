@@ -110,7 +110,7 @@ export async function observeIdleness(
   const next = object.status?.nextSleep
   runtime.quietSince = clock.steady()
   const apiIdleMs = limitMs === Infinity ? 0 : (await plane.activity()).idleMs
-  const idleMs = Math.min(apiIdleMs, clock.steady() - (runtime.traffic?.usedAt ?? -Infinity))
+  const idleMs = Math.min(apiIdleMs, clock.steady() - (runtime.trafficAt ?? -Infinity))
   const untilSleepMs = Math.min(
     limitMs - idleMs,
     next === undefined ? Infinity : Math.min(Date.parse(next.time) - clock.now(), SCHEDULE_CHECK_MS),

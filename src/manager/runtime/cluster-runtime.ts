@@ -98,6 +98,8 @@ export class ClusterRuntime {
   running: Running | undefined
   standby: Standby | undefined
   traffic: ClusterTraffic | undefined
+  /** When the last application request has arrived, on the steady clock. It still counts after `traffic` has closed. */
+  trafficAt: number | undefined
   idleProcess: IdleProcess | undefined
 
   /** The proxy for which the kubeconfig Secret was last written. */

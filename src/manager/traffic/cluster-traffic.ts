@@ -1,4 +1,4 @@
-/** The part of the activator that belongs to one virtual cluster: its ports, its slices and its last request. */
+/** The part of the activator that belongs to one virtual cluster: its ports and its slices. */
 import type { Clock } from '../../client/clock.ts'
 import { messageOf } from '../../controllers/errors.ts'
 import { getNamespacedName } from '../../machinery/object.ts'
@@ -30,6 +30,7 @@ export interface TrafficOwner {
   /** `namespace/name` */
   readonly key: string
   readonly isWakeRequested: boolean
+  trafficAt: number | undefined
   requestWake(cause: string): void
   enqueue(delayMs?: number): void
 }
@@ -58,8 +59,6 @@ const describeOverflow = (service: string): string =>
 const toPortKey = ({ metadata }: CoveredService, portName: string): string => `${metadata.uid!} ${portName}`
 
 export class ClusterTraffic implements Disposable {
-  /** When the last request has arrived, on the steady clock. */
-  usedAt = -Infinity
   /** The warnings that events have reported. */
   reported: ReadonlySet<string> = new Set()
   readonly #activator: Activator
@@ -200,7 +199,7 @@ export class ClusterTraffic implements Disposable {
   }
 
   #recordRequest({ displayName }: CoveredService, userAgent: string | undefined): void {
-    this.usedAt = this.#activator.clock.steady()
+    this.#owner.trafficAt = this.#activator.clock.steady()
     if (this.mode === 'asleep' && !this.#owner.isWakeRequested) {
       const client = userAgent === undefined ? '' : ` with the user agent ${quote(userAgent)}`
       this.#owner.requestWake(`a connection to the Service ${displayName}${client}`)
