@@ -200,6 +200,9 @@ export class Simulation implements SimulatedSystem {
     assert.ok(this.#world.host.findCluster(name)!.status!.nextWake, `${name} has no time to wake`)
     await this.patch(name, { status: { nextWake: { time: timestamp(this.now() + WAKE_DELAY_MS) } } })
     await this.#loop.run(WAKE_DELAY_MS / 2)
+    // Only the manager writes this field, so its change starts no reconciliation. The cache must have it by the next one.
+    const stalledMs = (this.#fleet.findHolder(name)?.process.stalled.watch ?? 0) - this.#loop.elapsedMs
+    if (stalledMs > 0) await this.#loop.run(stalledMs + WAKE_DELAY_MS / 2)
     if (this.#fleet.findHolder(name) !== undefined) this.#enqueue(name)
   }
 
