@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { Registry } from '../../apiserver/metrics/registry.ts'
 import { budgetMetrics } from '../metrics.ts'
 import { MemoryBudget } from './budget.ts'
-import { readSeed } from '../../../test/support/seed.ts'
 
 const MIB = 1 << 20
 const usage = (bytes: number) => ({ storedBytes: bytes, eventBytes: 0, memoryBytes: bytes })
@@ -46,18 +44,18 @@ test('MemoryBudget counts kube-apiserver and its controller manager until their 
 })
 
 test('MemoryBudget leaves room for a small cluster and loads everything again, whatever others have written', () => {
-  const engines = fc.array(fc.constantFrom('packed', 'packed', 'dedicated' as const), { minLength: 1, maxLength: 8 })
-  fc.assert(
-    fc.property(engines, (kinds) => {
-      const { budget } = createBudget()
-      const accounts = kinds.map((engine, i) => budget.admit(cluster(`c${i}`), engine, usage(0)))
-      for (const account of accounts) account.report(usage(Math.min(256 * MIB, account.maxMemoryBytes)))
-      assert.ok(budget.admit(cluster('small'), 'packed', usage(0)).maxMemoryBytes > 4 * MIB)
-      const restarted = createBudget().budget
-      for (const account of accounts.toReversed()) restarted.admit(account, account.engine, usage(account.storedBytes))
-    }),
-    { seed: readSeed(1) },
-  )
+  const combine = (count: number): ('packed' | 'dedicated')[][] =>
+    count === 0 ? [[]] : combine(count - 1).flatMap((rest) => [rest.concat('packed'), rest.concat('dedicated')])
+  for (const engines of [1, 2, 3, 4, 5, 6, 7, 8].flatMap(combine)) {
+    const { budget } = createBudget()
+    const accounts = engines.map((engine, i) => budget.admit(cluster(`c${i}`), engine, usage(0)))
+    for (const account of accounts) account.report(usage(Math.min(256 * MIB, account.maxMemoryBytes)))
+    // The first cluster leaves a quarter of the usable memory for loading, and each further one takes a sixteenth of the rest.
+    const roomBytes = ((budget.usableBytes / 4) * (15 / 16) ** (engines.length - 1)) / 16
+    assert.ok(budget.admit(cluster('small'), 'packed', usage(0)).maxMemoryBytes > roomBytes - 1, engines.join())
+    const restarted = createBudget().budget
+    for (const account of accounts.toReversed()) restarted.admit(account, account.engine, usage(account.storedBytes))
+  }
 })
 
 test('MemoryBudget finds the same crowding for a cluster that is loaded and for one that is not', () => {
