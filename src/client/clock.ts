@@ -12,11 +12,25 @@ export interface Clock {
 export const systemClock: Clock = {
   now: () => Date.now(),
   steady: () => performance.now(),
-  after: (delay, run) => {
-    const timer = setTimeout(run, delay)
+  after: startTimer,
+}
+
+/** Node fires a timer with a longer delay after 1 ms. */
+const MAX_TIMER_MS = 2 ** 31 - 1
+
+/**
+ * Calls `run` once after a delay of any length, and returns a function that cancels it. The timer does not keep the process
+ * alive. Use it in place of `setTimeout` wherever a tenant chooses the delay.
+ */
+export function startTimer(delayMs: number, run: () => void): () => void {
+  let timer: NodeJS.Timeout
+  const wait = (leftMs: number): void => {
+    timer = leftMs > MAX_TIMER_MS ? setTimeout(wait, MAX_TIMER_MS, leftMs - MAX_TIMER_MS) : setTimeout(run, leftMs)
     timer.unref()
-    return () => clearTimeout(timer)
-  },
+  }
+  wait(delayMs)
+  // Node keeps a list for each delay, and frees it before that delay has passed only for a referenced timer.
+  return () => clearTimeout(timer.ref())
 }
 
 /** Calls `run` every `interval` milliseconds, until the returned function is called. */

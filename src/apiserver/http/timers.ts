@@ -3,24 +3,22 @@
  * seconds, and a timer each would cost more than the requests. Due times are rounded up to a
  * quarter of a second; no timer runs while nothing is due.
  */
+import { startTimer } from '../../client/clock.ts'
 
 const TICK = 250
 
 type Task = () => void
 
 const slots = new Map<number, Set<Task>>()
-let timer: NodeJS.Timeout | undefined
+let cancelTimer: (() => void) | undefined
 let armed = Infinity
 
 function arm(): void {
   let next = Infinity
   for (const slot of slots.keys()) if (slot < next) next = slot
-  if (timer !== undefined) clearTimeout(timer)
-  timer = undefined
+  cancelTimer?.()
   armed = next
-  if (next === Infinity) return
-  timer = setTimeout(run, Math.max(1, next * TICK - performance.now()))
-  timer.unref()
+  cancelTimer = next === Infinity ? undefined : startTimer(Math.max(1, next * TICK - performance.now()), run)
 }
 
 function run(): void {

@@ -2,6 +2,7 @@
  * One bookmark ticker for all watches of a process. Watches that started in the same second share a timer. No timer
  * fires unless a watch is due, because waking an idle process costs more than sending a bookmark.
  */
+import { startTimer } from '../../../client/clock.ts'
 
 /** Milliseconds between two bookmarks of a watch. */
 const PERIOD = 59_000
@@ -22,9 +23,6 @@ interface Group {
   readonly timer: NodeJS.Timeout
 }
 
-/** The maximum delay of a timer in milliseconds. */
-const LONGEST = 2 ** 31 - 1
-
 export function createBookmarkTicker(): BookmarkTicker {
   let newest: Group | undefined
   const open = (): Group => {
@@ -41,9 +39,9 @@ export function createBookmarkTicker(): BookmarkTicker {
       const { ticks, timer } = open()
       ticks.add(own)
       const left = (Math.floor(deadline) - 2) * 1000
-      const last = left > 0 && left <= LONGEST ? setTimeout(own, left).unref() : undefined
+      const cancelLast = left > 0 ? startTimer(left, own) : undefined
       return () => {
-        clearTimeout(last)
+        cancelLast?.()
         if (ticks.delete(own) && ticks.size === 0) clearInterval(timer)
       }
     },
