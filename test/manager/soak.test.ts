@@ -14,6 +14,7 @@ import { connect } from 'node:tls'
 import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { evictFieldSets } from '../../bench/guard/field-sets.ts'
 import { JumpingClock } from '../../src/client/clock-fixture.ts'
 import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
@@ -53,7 +54,7 @@ interface User {
   readonly received: Set<string>
 }
 
-test(`${DAYS} days without a restart`, async () => {
+test(`${DAYS} days without a restart`, async (t) => {
   await using ends = new AsyncDisposableStack()
   const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-month-'))
   ends.defer(() => rmSync(dataDir, { recursive: true, force: true }))
@@ -206,7 +207,9 @@ test(`${DAYS} days without a restart`, async () => {
       )
     const ids = await store.ids()
     const ranges = await Promise.all(ids.map((id) => store.open(id)))
+    // These bounded caches would add up to several MiB, depending on the day.
     shrinkDecoded()
+    evictFieldSets()
     await quiet()
     collect({ type: 'major', execution: 'sync' })
     return {
@@ -218,6 +221,7 @@ test(`${DAYS} days without a restart`, async () => {
 
   assert.deepEqual(loggedErrors, [])
   const [first, last] = [measures[0]!, measures.at(-1)!]
+  t.diagnostic(`MiB of heap by week: ${measures.map(({ heap }) => heap.toFixed(1)).join(' ')}`)
   assert.ok(last.objects <= first.objects + 300, `${first.objects} objects have become ${last.objects}`)
   assert.ok(last.heap <= first.heap * 1.1 + 6, `${first.heap} MiB of heap have become ${last.heap}`)
   assert.ok(last.disk <= first.disk * 1.5 + 4, `${first.disk} MiB on disk have become ${last.disk}`)
