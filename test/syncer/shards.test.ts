@@ -186,16 +186,19 @@ suite('shards', () => {
     await eventually('each syncer has one watch of pods', () => listPodWatches().length === 2)
   })
 
-  test('a syncer removes a wrong label that has brought it the object of another holder', async () => {
-    await first.holdShards([1])
+  test('a pod outlives a wrong label, which the holder of that shard removes', async () => {
     await chain.run('mislabelled')
     const body = { metadata: { labels: { [LABEL]: '1' } } }
-    await chain.host.client.patch(resources.pods, 'mislabelled', { type: 'merge', body }, chain.hostAt)
-    // The holder may take the pod for deleted meanwhile. It then deletes it on the host too.
-    await eventually('no pod has the wrong label', async () => {
-      const { items } = await chain.host.client.list(resources.pods, { labelSelector: `${LABEL}=1` })
-      return items.length === 0
-    })
+    const edited = await chain.host.client.patch(resources.pods, 'mislabelled', { type: 'merge', body }, chain.hostAt)
+    const findCached = () => second.listHostPods(chain.uid).find(({ metadata }) => metadata.name === 'mislabelled')
+    await eventually('the holder has lost sight of the pod', () => findCached() === undefined)
+    // The holder handles the loss before this later pod.
+    await chain.run('after-the-label')
+    const { metadata, status } = await chain.tenant.client.get(resources.pods, 'mislabelled', at)
+    assert.deepEqual([status.phase, metadata.deletionTimestamp], ['Running', undefined])
+
+    await first.holdShards([1])
+    await eventually('the holder sees the same pod again', () => findCached()?.metadata.uid === edited.metadata.uid)
     first.shards!.release(1)
   })
 

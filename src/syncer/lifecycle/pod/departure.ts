@@ -6,7 +6,7 @@
  * writes the terminal phase itself: from the host pod's last state where that is known, and `Failed` otherwise.
  */
 import { toControllerActor, toNodeActor } from '../../../client/actors.ts'
-import type { Actor, Client } from '../../../client/contract.ts'
+import type { Actor } from '../../../client/contract.ts'
 import { ignoreReasons } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
 import type {
@@ -18,24 +18,29 @@ import type {
 } from '../../../machinery/types/generated/kinds.ts'
 import { isTerminal } from '../../../controllers/pods.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
+import type { Host } from '../../host/host.ts'
 import { identityOf } from '../../identity.ts'
 import { buildPodStatusPatch, toTenantPodStatus } from '../../resources/pod/status.ts'
+import type { Tenant } from '../../types.ts'
+import { confirmGone } from './hidden.ts'
 
 /** The exit code that the kubelet reports for a container that it cannot find any more. */
 const UNKNOWN_EXIT_CODE = 137
 
 /** The part of a tenant's session that this file needs. */
 interface PodSource {
-  readonly tenant: { readonly client: Client }
+  readonly tenant: Tenant
   get(kind: 'Pod', namespace: string, name: string): Pod | undefined
 }
 
 export class PodDepartures {
+  readonly #host: Host
   readonly #now: () => number
   /** The last state of deleted host pods, by `namespace/name` in the tenant, until the status sync has handled the deletion. */
   readonly #lastStates = new WeakMap<PodSource, Map<string, Pod>>()
 
-  constructor(now: () => number) {
+  constructor(host: Host, now: () => number) {
+    this.#host = host
     this.#now = now
   }
 
@@ -55,8 +60,10 @@ export class PodDepartures {
   /** Gives the tenant pod a terminal phase and deletes it. Its finalizers may keep it. */
   async finish(session: PodSource, pod: Pod): Promise<void> {
     const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
+    // Read first, because the sync in the other direction can finish the pod and forget its state meanwhile.
+    const last = this.#lastStates.get(session)?.get(`${namespace}/${name}`)
+    await confirmGone(this.#host, session.tenant, pod)
     if (!isTerminal(pod)) {
-      const last = this.#lastStates.get(session)?.get(`${namespace}/${name}`)
       const known = last !== undefined && identityOf(last)!.uid === uid ? toTenantPodStatus(pod, last) : pod.status
       await this.#writeStatus(session, pod, buildTerminalStatus(pod, known, this.#timestamp()))
     }

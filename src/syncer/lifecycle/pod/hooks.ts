@@ -11,7 +11,7 @@ import { createToTenantHooks } from './to-tenant.ts'
 import { createWatchHooks } from './watch.ts'
 
 export function createPodHooks(context: HookContext, nodes: NodeWriter, projected: Projected): LifecycleHooks<Pod> {
-  const departures = new PodDepartures(() => context.now())
+  const departures = new PodDepartures(context.host, () => context.now())
   const bindings = new PodBindings(context.host)
   return {
     ...createToHostHooks(context, departures, bindings),
