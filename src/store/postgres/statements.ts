@@ -147,16 +147,18 @@ const PAGE_BYTES = 1 << 20
  * Reads the entries after a key, in the order of their hashes. `candidates` counts them before the limit on bytes. The
  * result has no row if the holder or the revision has changed, and one without a key after the last entry.
  * Parameters: id, holder, revision, key.
+ *
+ * With `range = r.number`, the planner would expect an average keyspace, and sort all of a large one for each page.
  */
 export const READ_PAGE = `
   SELECT e.key, e.key_id AS "keyId", e.value, e.revision::float8, e.created::float8, e.candidates::integer
   FROM tenantry.ranges r LEFT JOIN LATERAL (
     SELECT *, count(*) OVER () AS candidates,
-      sum(length(key) + coalesce(length(value), 0)) OVER (ORDER BY hash ROWS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW) AS before
+      sum(length(key) + coalesce(length(value), 0)) OVER (ORDER BY hash ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS before
     FROM (
       SELECT * FROM tenantry.entries
-      WHERE range = r.number AND hash > CASE WHEN $4 = '' THEN $4 ELSE sha256($4) END
-      ORDER BY hash LIMIT ${PAGE_ROWS}
+      WHERE (range, hash) > (r.number, CASE WHEN $4 = '' THEN $4 ELSE sha256($4) END) AND range <= r.number
+      ORDER BY range, hash LIMIT ${PAGE_ROWS}
     ) next
   ) e ON coalesce(e.before, 0) < ${PAGE_BYTES}
   WHERE r.id = $1 AND r.holder = $2 AND r.revision = $3::bigint
@@ -179,7 +181,7 @@ export const LIST_KEY_IDS = `
 /** Reads a batch of entries that are encrypted with a key. Parameter: key id. */
 export const READ_BY_KEY_ID = `
   SELECT range::text, key, value, revision::text FROM (
-    SELECT *, sum(length(value)) OVER (ROWS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW) AS before
+    SELECT *, sum(length(value)) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS before
     FROM (SELECT * FROM tenantry.entries WHERE key_id = $1 AND ${IS_LIVE} LIMIT 200) next
   ) e WHERE coalesce(before, 0) < ${PAGE_BYTES}`
 
