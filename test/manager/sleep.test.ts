@@ -7,6 +7,7 @@ import { after, before, suite, test } from 'node:test'
 import { JumpingClock } from '../../src/client/clock-fixture.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
+import { ClusterRuntime } from '../../src/manager/runtime/cluster-runtime.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, deploy, ManagedHost, running, type RunningManager } from '../support/managers.ts'
 import { liftQuarantine, stopSyncByQuarantine, waitForReason } from '../support/quarantine.ts'
@@ -328,5 +329,22 @@ suite('spec.sleep', () => {
     await setFinalizers([])
     assert.equal((await response).code, 200)
     await host.phase('late', 'Running')
+  })
+
+  test('a request that a packed control plane serves just before it stops cancels the sleep', async (t) => {
+    await host.create('last', { spec: { sleep: { afterIdle: '10m' } } })
+    await host.phase('last', 'Running')
+    const admin = await readConnection(host, 'last')
+    const stop = Reflect.get(ClusterRuntime.prototype, 'stop')
+    let code: number | undefined
+    t.mock.method(ClusterRuntime.prototype, 'stop', async function (this: ClusterRuntime) {
+      if (this.key.endsWith('/last')) code ??= (await send(admin, MAPS)).code
+      await stop.call(this)
+    })
+    await manager.manager.settled(at.namespace, 'last')
+    clock.jump(HOUR / 5)
+    assert.equal(await eventually('the request is served', () => code), 200)
+    await manager.manager.settled(at.namespace, 'last')
+    await host.phase('last', 'Running')
   })
 })

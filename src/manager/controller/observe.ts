@@ -8,6 +8,7 @@ import { KEPT, PACKED, type EngineFacts } from '../lifecycle/auto-engine.ts'
 import { SCHEDULE_CHECK_MS, type Idleness, type Incident, type Observed } from '../lifecycle/plan.ts'
 import { computeNextWake, getIdleLimitMs } from '../lifecycle/sleep-timing.ts'
 import { isForkPending } from '../runtime/actions/fork.ts'
+import { wasUsedSince } from '../runtime/actions/sleep.ts'
 import type { ClusterRuntime } from '../runtime/cluster-runtime.ts'
 import type { ReconcileContext, Subject } from '../runtime/context.ts'
 import { explainOutdated } from '../state/outdated.ts'
@@ -125,12 +126,7 @@ export async function observeIdleness(
 
 /** While the pods terminate, the API server still serves the requests itself. */
 async function wasUsedDuringDrain({ clock }: ReconcileContext, { object, runtime }: Subject): Promise<boolean> {
-  const { plane, quietSince } = runtime
-  if (plane === undefined || quietSince === undefined || readStop(object.status)?.next !== 'Asleep') return false
-  const elapsedMs = clock.steady() - quietSince
-  const { idleMs, requests } = await plane.activity()
-  // A control plane that does not respond reports no requests.
-  return requests > 0 && idleMs < elapsedMs
+  return readStop(object.status)?.next === 'Asleep' && wasUsedSince(clock, runtime.plane, runtime.quietSince)
 }
 
 async function findIncident(context: ReconcileContext, { object, state }: Subject): Promise<Incident | undefined> {

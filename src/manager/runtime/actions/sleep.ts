@@ -1,6 +1,8 @@
 /** The state Asleep: a standby with only the cluster's keys serves its port. */
+import type { Clock } from '../../../client/clock.ts'
 import { toDialAddress } from '../../../cluster/listener.ts'
 import { getRenewalTime, withNames } from '../../../cluster/pki/identity.ts'
+import type { ControlPlane } from '../../engines/engine.ts'
 import type { Outcome } from '../../lifecycle/status.ts'
 import type { Standby } from '../../ports/standby.ts'
 import { getKeyspaceId } from '../../state/keyspaces.ts'
@@ -15,15 +17,21 @@ import { describeStoredState } from '../../state/outdated.ts'
 
 const RENEWAL_CHECK_MS = 24 * 3_600_000
 
-/** Returns undefined if the control plane must start to create or renew its certificates. */
+/** Returns undefined if the control plane must start: for a last request, or to create or renew its certificates. */
 export async function keepAsleep(
   context: ReconcileContext,
   current: Reconciliation,
   settings: ResolvedSettings,
 ): Promise<Outcome | undefined> {
   const { runtime } = current
+  // Only a packed control plane can still report its activity after its stop.
+  const packed = runtime.running?.engine === 'packed' ? runtime.plane : undefined
   runtime.enter('Asleep')
   if (runtime.standby === undefined || runtime.running !== undefined) await shutDown(context, runtime)
+  if (await wasUsedSince(context.clock, packed, runtime.quietSince)) {
+    runtime.requestWake('an API request')
+    return undefined
+  }
   const opened = await openStandby(context, current, settings)
   if (opened === undefined) {
     runtime.requestWake('the renewal of its certificates')
@@ -43,6 +51,19 @@ export async function keepAsleep(
     },
     conditions: exported ? [exported] : [],
   }
+}
+
+/** Whether a control plane has served a user after a time on the steady clock. */
+export async function wasUsedSince(
+  clock: Pick<Clock, 'steady'>,
+  plane: ControlPlane | undefined,
+  since: number | undefined,
+): Promise<boolean> {
+  if (plane === undefined || since === undefined) return false
+  const elapsedMs = clock.steady() - since
+  const { idleMs, requests } = await plane.activity()
+  // A control plane that does not respond reports no requests.
+  return requests > 0 && idleMs < elapsedMs
 }
 
 /** Writes nothing to the cluster's data. Returns undefined if the certificates are missing or due for renewal. */
