@@ -96,7 +96,10 @@ export class ControlPlaneSession {
       sampleBusyShare: async () => this.runtime.fairShare.busyTime.sample(getKeyspaceId(this.#request.spec.stateId)),
       drain: async () => this.connections?.drain(),
       redirect: async (ids) => this.connections?.redirect(ids.flatMap((id) => this.#forwarded.get(id) ?? [])),
-      stop: () => this.#release(),
+      stop: async () => {
+        await this.#release()
+        return this.#cluster && { idleMs: this.#cluster.idleMs, requests: this.#cluster.requests }
+      },
     })
     try {
       const engineKey = randomBytes(32).toString('base64url')

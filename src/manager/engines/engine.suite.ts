@@ -166,6 +166,12 @@ export function testEngine(
       assert.equal(await Promise.race([plane.exited, setImmediate()]), undefined)
     })
 
+    await t.test('activity still reports the last request after the disposal', async () => {
+      const first = await plane.activity()
+      await sleep(5)
+      assert.ok(first.requests > 0 && first.idleMs < (await plane.activity()).idleMs, JSON.stringify(first))
+    })
+
     await t.test('a start that is rejected or cancelled holds nothing', async () => {
       await assert.rejects(start({ seen: { revision: 1e6, older: 'refuse' } }), StaleStateError)
       assert.equal(budget.accounts.size, 0)

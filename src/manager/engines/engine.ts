@@ -121,7 +121,10 @@ export interface ControlPlane extends AsyncDisposable {
   readonly admin: Client
   /** Applies changed settings. After `restart`, the caller must dispose of this control plane and start another one. */
   configure(spec: ControlPlaneSpec): Promise<'applied' | 'restart'>
-  /** Takes a bounded time, never rejects and loads no data. A control plane that does not respond has 0 in every field. */
+  /**
+   * Takes a bounded time, never rejects and loads no data. A control plane that does not respond has 0 in every field. `idleMs`
+   * and `requests` stay valid after the disposal.
+   */
   activity(): Promise<Activity>
   /** Takes a bounded time, never rejects and loads no data. The first call only starts the measurement of `busyShare`. */
   sampleLoad(): Promise<Load>

@@ -37,6 +37,12 @@ async function requestActivity(plane: Source): Promise<Activity> {
   }
 }
 
+/** @param elapsedMs the time since the control plane sent this response to `stop` */
+export function toFinalActivity(response: Partial<Activity> | undefined, elapsedMs: number): Activity {
+  const requests = toAmount(response?.requests)
+  return requests === 0 ? BUSY : { ...BUSY, requests, idleMs: toAmount(response?.idleMs) + elapsedMs }
+}
+
 /** Resolves with undefined unless the control plane reports a valid share. */
 export async function readBusyShare(link: Pick<Link<PodCalls>, 'call'>): Promise<number | undefined> {
   const share: unknown = await link.call('sampleBusyShare', undefined).catch(() => undefined)

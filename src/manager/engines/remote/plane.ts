@@ -2,6 +2,7 @@
 import { isIPv6 } from 'node:net'
 import type { Readable } from 'node:stream'
 import { engineHeader } from '../../../apiserver/authn/engine.ts'
+import type { Clock } from '../../../client/clock.ts'
 import type { Client } from '../../../client/contract.ts'
 import { HttpsClient, type HttpsClientOptions } from '../../../client/https.ts'
 import type { BackupMetadata } from '../../../cluster/backup/create.ts'
@@ -14,7 +15,7 @@ import { getKeyspaceId } from '../../state/keyspaces.ts'
 import { needsRestart } from '../embedded.ts'
 import type { Activity, ControlPlane, ControlPlaneSpec } from '../engine.ts'
 import type { EngineOptions } from '../options.ts'
-import { readActivity, readBusyShare } from './activity.ts'
+import { readActivity, readBusyShare, toFinalActivity } from './activity.ts'
 import { Forwarder } from './forwarder.ts'
 import { encodeSpec, POD_PORTS, type AdminCredentials } from './protocol.ts'
 import { STOP_TIMEOUT_MS, type Session } from './session.ts'
@@ -29,9 +30,11 @@ export class RemotePlane implements ControlPlane {
   readonly client: Client
   readonly admin: Client
   readonly #budget: MemoryBudget
+  readonly #clock: Clock
   readonly #session: Session
   readonly #apiUrl: string
   readonly #resources: AsyncDisposableStack
+  #stopped: { readonly response: Partial<Activity> | undefined; readonly at: number } | undefined
   #handover: Promise<void> | undefined
   #disposal: Promise<void> | undefined
 
@@ -42,6 +45,7 @@ export class RemotePlane implements ControlPlane {
     // A pod must not choose where the manager connects to.
     const ports = isLocal ? started.ports! : POD_PORTS
     this.#budget = budget
+    this.#clock = runtime.clock
     this.#session = session
     this.#apiUrl = formatUrl({ host, port: ports.api })
     this.endpoint = { host: toDialAddress(settings.address ?? '127.0.0.1'), port: spec.proxy.port }
@@ -80,8 +84,9 @@ export class RemotePlane implements ControlPlane {
     return (await link.call('configure', encodeSpec(spec))) ? 'applied' : 'restart'
   }
 
-  activity(): Promise<Activity> {
-    return readActivity(this)
+  async activity(): Promise<Activity> {
+    if (this.#stopped === undefined) return readActivity(this)
+    return toFinalActivity(this.#stopped.response, this.#clock.steady() - this.#stopped.at)
   }
 
   async sampleLoad(): Promise<Load> {
@@ -126,7 +131,8 @@ export class RemotePlane implements ControlPlane {
   async #stop(): Promise<void> {
     const { remote, loan } = this.#session
     await Promise.all([this.client.close(), this.admin.close()])
-    await remote.link.call('stop', undefined, STOP_TIMEOUT_MS).catch(() => undefined)
+    const response = await remote.link.call('stop', undefined, STOP_TIMEOUT_MS).catch(() => undefined)
+    this.#stopped = { response, at: this.#clock.steady() }
     await loan.close()
   }
 }

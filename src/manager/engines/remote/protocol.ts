@@ -8,7 +8,7 @@ import type { Http2Implementation } from '../../../apiserver/transport/http2-imp
 import type { RestoreSource } from '../../../cluster/backup/restore.ts'
 import type { KubernetesOptions } from '../../../cluster/contract.ts'
 import type { Usage } from '../../../store/usage.ts'
-import type { ControlPlaneSpec } from '../engine.ts'
+import type { Activity, ControlPlaneSpec } from '../engine.ts'
 import type { Grant } from '../../memory/grant.ts'
 import type { SharedSettings } from '../options.ts'
 
@@ -106,8 +106,11 @@ export interface PodCalls {
   /** See ProxiedConnections. A connection has the id that the manager has forwarded it with. */
   drain(): Promise<void>
   redirect(connections: readonly string[]): Promise<void>
-  /** Resolves after the last commit. The pod closes the link when its last connection has closed. */
-  stop(): Promise<void>
+  /**
+   * Resolves after the last commit, and in an earlier release without a value. The pod closes the link when its last connection
+   * has closed.
+   */
+  stop(): Promise<Pick<Activity, 'idleMs' | 'requests'> | undefined>
 }
 
 /** What the pod calls in the manager. The manager trusts no argument. */

@@ -24,11 +24,10 @@ export async function keepAsleep(
   settings: ResolvedSettings,
 ): Promise<Outcome | undefined> {
   const { runtime } = current
-  // Only a packed control plane can still report its activity after its stop.
-  const packed = runtime.running?.engine === 'packed' ? runtime.plane : undefined
+  const { plane } = runtime
   runtime.enter('Asleep')
   if (runtime.standby === undefined || runtime.running !== undefined) await shutDown(context, runtime)
-  if (await wasUsedSince(context.clock, packed, runtime.quietSince)) {
+  if (await wasUsedSince(context.clock, plane, runtime.quietSince)) {
     runtime.requestWake('an API request')
     return undefined
   }
