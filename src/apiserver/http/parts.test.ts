@@ -91,6 +91,14 @@ test('queries as Go reads them', () => {
   assert.equal(new Query('__proto__=x').get('__proto__'), 'x')
 })
 
+test('Query.integer accepts the whole range of int64, and nothing beyond it', () => {
+  const read = (text) => new Query(`n=${text}`).integer('n')
+  assert.equal(read('9223372036854775807'), Number.MAX_SAFE_INTEGER)
+  assert.equal(read('-9223372036854775808'), Number.MIN_SAFE_INTEGER)
+  for (const text of ['9223372036854775808', '-9223372036854775809', '9'.repeat(400)])
+    assert.throws(() => read(text), /value out of range/)
+})
+
 test('Accept headers', () => {
   const can = { table: true, metadata: true }
   const table = 'application/json;as=Table;v=v1;g=meta.k8s.io'

@@ -16,8 +16,10 @@ export function wholeNumber(text: string): number {
   const wrong = (why: string) => errors.badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: ${why}`)
   if (!/^[+-]?[0-9]+$/.test(text)) throw wrong('invalid syntax')
   const number = Number(text)
-  if (!Number.isSafeInteger(number)) throw wrong('value out of range')
-  return number
+  if (Number.isSafeInteger(number)) return number
+  if (!Number.isFinite(number) || BigInt.asIntN(64, BigInt(text)) !== BigInt(text)) throw wrong('value out of range')
+  // Every integer parameter is a count or a duration, for which this is as good as unlimited.
+  return Math.sign(number) * Number.MAX_SAFE_INTEGER
 }
 
 export class Query {
