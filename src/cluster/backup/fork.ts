@@ -8,6 +8,7 @@ import { prefixOf } from '../../apiserver/registry/key.ts'
 import { createEncoder, createReencoder } from '../../apiserver/registry/stored.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Entry, Range, Write } from '../../store/contract.ts'
+import { WORKLOAD_PREFIXES } from '../storage/workload-readiness.ts'
 import { rewriteEntries } from './batch.ts'
 import { relinkBootstrapOwners } from './bootstrap-owners.ts'
 import { adaptForRestore, type RestoreMode } from './objects.ts'
@@ -23,6 +24,7 @@ const PREFIXES = [
   prefixOf('', 'services'),
   SECRETS,
   CLAIMS,
+  ...WORKLOAD_PREFIXES,
   ...RETAINABLE.map(({ group, volumes }) => prefixOf(group, volumes)),
 ]
 

@@ -2,6 +2,7 @@
 import { runsOnOwnNodes } from '../../apiserver/mixed-nodes.ts'
 import { buildRestoredCondition, isRestored } from '../../controllers/restored-pods.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import { resetReadiness, WORKLOAD_PREFIXES } from '../storage/workload-readiness.ts'
 import { INTERNAL_KEY_PREFIX, type BackupItem } from './format.ts'
 import { withoutAddresses } from './services.ts'
 import { findVolumeKind, isRetainedVolume, keepExpansion, restoreVolume } from './storage.ts'
@@ -33,6 +34,8 @@ export function adaptForRestore(
   if (object === null || isStrayObject(key, object)) return null
   if (key.startsWith(INTERNAL_KEY_PREFIX)) return mode.copy ? null : object
   if (key.startsWith('core/pods/')) return restorePod(object, mode.running ? now() : undefined, mode)
+  if (WORKLOAD_PREFIXES.some((prefix) => key.startsWith(prefix)))
+    return mode.running && now() !== undefined ? object : (resetReadiness(object) ?? object)
   if (key.startsWith('core/persistentvolumeclaims/'))
     return keepExpansion(mode.newVolumes ? unbindClaim(object) : object, now())
   if (key.startsWith('core/services/') && mode.copy && mode.hostedServices === true)

@@ -16,6 +16,7 @@ import { buildRestoredCondition, isRestored } from '../../controllers/restored-p
 import { timestamp } from '../../machinery/codec/times.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Range, Write } from '../../store/contract.ts'
+import { resetReadiness, WORKLOAD_PREFIXES } from './workload-readiness.ts'
 
 /** Objects in one transaction. */
 const BATCH_SIZE = 250
@@ -35,6 +36,7 @@ export async function prepareResume(range: Range, pause: Pause, mixed: boolean):
   await rewriteAll(range, prefixOf('', 'pods'), (pod) =>
     mixed && isBoundToOwnNodes(pod, getNode) ? undefined : unschedulePod(pod as Pod),
   )
+  for (const prefix of WORKLOAD_PREFIXES) await rewriteAll(range, prefix, resetReadiness)
   await rewriteAll(range, prefixOf('batch', 'jobs'), (job) => extendJobDeadline(job, pause))
 }
 
