@@ -26,7 +26,7 @@ export function validateSleep({ sleep, nodes = 'shared' }: Partial<VirtualCluste
   if (sleep === undefined) return
   if (sleep.afterIdle !== undefined && parseDurationMs(sleep.afterIdle) === undefined)
     throw new InvalidSpecError(
-      `spec.sleep.afterIdle: "${sleep.afterIdle}" is not a duration; write one such as 30m or 2h`,
+      `spec.sleep.afterIdle: "${sleep.afterIdle}" is negative or not a duration; write one such as 30m or 2h`,
     )
   if (sleep.timeZone !== undefined && !isZone(sleep.timeZone))
     throw new InvalidSpecError(

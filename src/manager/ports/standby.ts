@@ -44,7 +44,7 @@ const WAKE_TIMEOUT_MS = 60_000
 const FAILURE_TTL_MS = 5000
 const MAX_WATCH_MS = 30 * 60_000
 const IGNORED_MESSAGE =
-  'the virtual cluster is asleep, and this client does not wake it because of spec.sleep.ignoreClients; run "tenantry resume" to wake it'
+  'the virtual cluster is asleep, and this client does not wake it because of spec.sleep.ignoreClients; run "tenantry resume NAME" to wake it'
 const JSON_TYPE = { 'content-type': 'application/json' }
 const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf'
 
