@@ -17,8 +17,8 @@ async function run(serverKind: ServerKind): Promise<Figures & { readonly readyMs
 }
 
 build()
-// The compile cache is filled by the first start of an installation.
-await (await startServer('sqlite'))[Symbol.asyncDispose]()
+// The first start fills the compile cache. The client shares the cores, so every case must find its code equally compiled.
+for (const serverKind of ['sqlite', 'real'] as const) await run(serverKind)
 const { own, real, again } = await interleave({
   own: () => run('sqlite'),
   real: () => run('real'),
