@@ -134,7 +134,8 @@ test(`storms, ${rounds} of them, seed ${seed}`, { skip: skipWithout(programs, 'a
       )
       throw error
     }
-    t.diagnostic(`${round}: ${troubles.join(', ')}: ${Date.now() - started} ms`)
+    // A diagnostic would appear only after the last round, and 500 rounds take over an hour.
+    console.log(`${round}: ${troubles.join(', ')}: ${Date.now() - started} ms`)
   }
 
   for (const { name } of [calm, ...tenants]) await world.host.delete(resources.virtualclusters, name, at)
