@@ -6,7 +6,7 @@ import { parseApiVersion, type OwnerReference } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { Range } from '../../store/contract.ts'
 import { GarbageLimit } from '../../store/garbage.ts'
-import { decodeEntry, omitDecoded, rewriteEntries } from './batch.ts'
+import { decodeEntry, omitDecoded, rewriteEntries } from '../storage/batch.ts'
 import { isBase } from './create.ts'
 import { INTERNAL_KEY_PREFIX } from './format.ts'
 

@@ -9,7 +9,7 @@ import { createEncoder, createReencoder } from '../../apiserver/registry/stored.
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Entry, Range, Write } from '../../store/contract.ts'
 import { WORKLOAD_PREFIXES } from '../storage/workload-readiness.ts'
-import { rewriteEntries } from './batch.ts'
+import { rewriteEntries } from '../storage/batch.ts'
 import { relinkBootstrapOwners } from './bootstrap-owners.ts'
 import { adaptForRestore, type RestoreMode } from './objects.ts'
 

@@ -10,7 +10,7 @@ import { ownBytes } from '../../store/bytes.ts'
 import type { BaseEntry, Entry, Range, Store, Write } from '../../store/contract.ts'
 import { collectGarbage, GarbageLimit, MAX_GARBAGE_BYTES } from '../../store/garbage.ts'
 import { compareKeys } from '../../store/key.ts'
-import { decodeEntry, omitDecoded, takeBatch, TRANSACTION_LIMITS } from './batch.ts'
+import { decodeEntry, omitDecoded, takeBatch, TRANSACTION_LIMITS } from '../storage/batch.ts'
 import { relinkBootstrapOwners } from './bootstrap-owners.ts'
 import { readLines } from './file.ts'
 import {

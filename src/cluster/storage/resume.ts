@@ -15,11 +15,9 @@ import { isTerminal } from '../../controllers/pods.ts'
 import { buildRestoredCondition, isRestored } from '../../controllers/restored-pods.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import type { Range, Write } from '../../store/contract.ts'
+import type { Range } from '../../store/contract.ts'
+import { rewriteEntries } from './batch.ts'
 import { resetReadiness, WORKLOAD_PREFIXES } from './workload-readiness.ts'
-
-/** Objects in one transaction. */
-const BATCH_SIZE = 250
 
 export interface Pause {
   /** When the pause began and ended, in milliseconds since the epoch. */
@@ -82,22 +80,16 @@ function extendJobDeadline(job: KubeObject, { since, until }: Pause): KubeObject
   return { ...job, status: { ...status, startTime } }
 }
 
-async function rewriteAll(
+function rewriteAll(
   range: Range,
   prefix: string,
   rewrite: (object: KubeObject) => KubeObject | undefined,
 ): Promise<void> {
-  for (let start = prefix; ;) {
-    const { entries, remaining } = range.list(prefix, { start, limit: BATCH_SIZE })
-    const writes = entries.flatMap((entry): Write[] => {
-      const object = rewrite(objectOf(entry))
-      // The encoder sets the resourceVersion, and the decoded object is shared with readers.
-      return object
-        ? [{ type: 'put', key: entry.key, encode: createEncoder({ ...object, metadata: { ...object.metadata } }) }]
-        : []
-    })
-    if (writes.length > 0) await range.write(writes)
-    if (remaining === 0) return
-    start = `${entries.at(-1)!.key}\0`
-  }
+  return rewriteEntries(range, prefix, (entry) => {
+    const object = rewrite(objectOf(entry))
+    // The encoder sets the resourceVersion, and the decoded object is shared with readers.
+    return (
+      object && { type: 'put', key: entry.key, encode: createEncoder({ ...object, metadata: { ...object.metadata } }) }
+    )
+  })
 }
