@@ -17,15 +17,21 @@ export class BoundedCache<K, V> {
   /** Adds a value and returns it. The newest value stays even if it exceeds the bound by itself. */
   set(key: K, value: V, weight: number): V {
     this.#delete(key)
+    // Evicting a batch keeps the cost constant: each new iteration of a Map passes over its deleted entries.
+    if (this.#weight + weight > this.#maxWeight) this.shrink(this.#maxWeight * 0.75 - weight)
     this.#entries.set(key, { value, weight })
     this.#weight += weight
-    if (this.#weight <= this.#maxWeight) return value
-    // Evicting a batch keeps the cost constant: each new iteration of a Map passes over its deleted entries.
+    return value
+  }
+
+  /** Evicts the oldest values down to a total weight, and returns the weight that it has evicted. */
+  shrink(maxWeight: number): number {
+    const before = this.#weight
     for (const oldest of this.#entries.keys()) {
-      if (this.#weight <= this.#maxWeight * 0.75 || oldest === key) break
+      if (this.#weight <= maxWeight) break
       this.#delete(oldest)
     }
-    return value
+    return before - this.#weight
   }
 
   #delete(key: K): void {

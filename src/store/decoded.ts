@@ -103,6 +103,13 @@ export function weighDecoded(json: Buffer): number {
   return Math.max(json.length, weight)
 }
 
+const shrinkers: ((mostBytes: number) => number)[] = []
+
+/** Makes another cache of decoded forms follow `shrinkDecoded`. @param shrink returns the evicted bytes */
+export function onShrink(shrink: (mostBytes: number) => number): void {
+  shrinkers.push(shrink)
+}
+
 /**
  * Shrinks the cache, for example when the process is idle. Returns the bytes of the evicted entries.
  *
@@ -112,7 +119,7 @@ export function shrinkDecoded(most: number = IDLE_BYTES): number {
   const before = bytes
   while (bytes > most && count > 1) evictOldest()
   if (droppedBytes > 0) rebuildRing()
-  return before - bytes
+  return shrinkers.reduce((sum, shrink) => sum + shrink(most), before - bytes)
 }
 
 /** Evicts an entry that was replaced or deleted. */

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { decodeEnvelope, decodeMessage } from '../../machinery/codec/protobuf.ts'
 import { typeTable } from '../../machinery/types/index.ts'
+import { shrinkDecoded } from '../../store/decoded.ts'
 import { deriveEntry } from '../registry/versions/derived-entry.ts'
 import { testServer } from './fixture.ts'
 import { LargeBodies } from './large-bodies.ts'
@@ -74,4 +75,19 @@ test('deriveEntry keeps a bounded amount of content and computes the rest again'
   assert.equal(computed, 12)
   assert.deepEqual(JSON.parse(views[0]!.bytes.toString()), views[11]!.object)
   assert.equal(computed, 13)
+})
+
+test('deriveEntry gives up all but its newest content when the process is idle or short of memory', () => {
+  const source = { key: 'example.com/widgets//a', bytes: Buffer.alloc(0), revision: 2, created: 2 }
+  shrinkDecoded(0)
+  const views = Array.from({ length: 8 }, () =>
+    deriveEntry(source, () => ({ metadata: {}, spec: 'x'.repeat(MIB / 2) })),
+  )
+  const objects = views.map((view) => view.object)
+  assert.ok(shrinkDecoded() > 3 * MIB)
+  assert.deepEqual(
+    views.map((view, i) => view.object === objects[i]),
+    [...Array(7).fill(false), true],
+  )
+  assert.deepEqual(views[0].object, objects[0])
 })

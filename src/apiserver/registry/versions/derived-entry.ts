@@ -7,7 +7,7 @@
 import { BoundedCache } from '../../../machinery/bounded-cache.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Entry } from '../../../store/contract.ts'
-import { weighDecoded } from '../../../store/decoded.ts'
+import { onShrink, weighDecoded } from '../../../store/decoded.ts'
 import { memoryPressure } from '../../../store/pressure.ts'
 
 interface Content {
@@ -17,8 +17,12 @@ interface Content {
 
 /** Bytes of views whose content is kept. With their decoded forms they take about five times as much. */
 const MAX_BYTES = 8 << 20
+/** The size of this cache after a shrink, as a share of the store's. Most reads need no view. */
+const SHRUNK_SHARE = 0.25
 
 const contents = new BoundedCache<symbol, Content>(MAX_BYTES)
+// Content outlives its entry, so the cache would otherwise stay full of deleted objects.
+onShrink((mostBytes) => contents.shrink(mostBytes * SHRUNK_SHARE))
 
 export function encodeContent(object: KubeObject): Content {
   return { bytes: Buffer.from(JSON.stringify(object), 'utf8'), object }
