@@ -5,6 +5,8 @@
  * TENANTRY_STORM_ROUNDS sets the number of rounds, and TENANTRY_STORM_SEED the seed.
  */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { resources } from '../../src/client/resources.ts'
@@ -109,6 +111,17 @@ test(`storms, ${rounds} of them, seed ${seed}`, { skip: skipWithout(programs, 'a
   const before = await others()
   assert.ok(before.length > 20)
 
+  await t.test('a restarted manager reports that a port is taken, and serves the cluster on another', async () => {
+    const { port } = tenants[0]
+    await using other = createServer((socket) => socket.destroy())
+    await eventually('another program has the port', () => {
+      world.killManager()
+      return once(other.listen(port, '127.0.0.1'), 'listening')
+    })
+    await converged(world, [calm, ...tenants])
+    assert.notEqual(tenants[0].port, port)
+  })
+
   for (let round = 0; round < rounds; round++) {
     const random = new Random(seed + round)
     const troubles = random.some(Object.keys(TROUBLES), 1 + random.below(3))
@@ -149,6 +162,7 @@ async function converged(world: World, tenants: readonly Tenant[]): Promise<void
   let last: readonly string[] = []
   await eventually('the host and the tenants converge', async () => {
     last = ['a server does not respond']
+    await world.followMovedPorts()
     const host = await world.listSyncedObjects()
     const all = await Promise.all(
       tenants.map(async (one) => findDifferences(`tenantry/${one.name}`, await one.all(), host)),

@@ -5,6 +5,7 @@
  */
 import type { ApiProxy } from '../../cluster/contract.ts'
 import { API_PORT_RANGES, shufflePorts, type PortRange } from '../../cluster/startup/ports.ts'
+import type { Log } from '../../controllers/contract.ts'
 import type { RegistryEntries } from '../state/registry-entries.ts'
 import { PortClaims, TRAFFIC_ROLES } from './claims.ts'
 import { Router, type RouterOptions } from './router.ts'
@@ -16,6 +17,7 @@ const OVERFLOW_RANGE: PortRange = { first: 40_000, last: 49_999 }
 
 export interface ApiPortsOptions extends RouterOptions, Pick<ApiProxy, 'mayServe'> {
   readonly registry: RegistryEntries
+  readonly log: Log
   /** Resolves when the other replicas know of a new claim. */
   announce(): Promise<void>
 }
@@ -48,15 +50,24 @@ export class ApiPorts {
    * @param findPrevious returns the port that the clients of a cluster without a claim know, or 0
    */
   async open(cluster: string, findPrevious: () => Promise<number>): Promise<ApiProxy> {
-    const { mayServe } = this.#options
+    const { mayServe, log } = this.#options
     const previous = this.claims.getPort('api', cluster) ?? (await findPrevious())
     if (previous > 0 && !this.#isForeign(previous, cluster) && (await this.#take(previous, cluster)))
       return { port: previous, mayServe }
+    const port = await this.#takeFree(cluster)
+    if (previous > 0)
+      log.warn(
+        `the API server of virtual cluster ${cluster} moved from port ${previous}, which is in use, to port ${port}; if a kubeconfig names the old port, run "tenantry connect" again`,
+      )
+    return { port, mayServe }
+  }
+
+  async #takeFree(cluster: string): Promise<number> {
     for (const candidates of this.#listCandidates([...API_PORT_RANGES, OVERFLOW_RANGE])) {
       let failures = 0
       for (const port of candidates) {
         if (this.#isForeign(port, cluster)) continue
-        if (await this.#take(port, cluster)) return { port, mayServe }
+        if (await this.#take(port, cluster)) return port
         if (++failures === MAX_FAILED_BINDS) break
       }
     }

@@ -96,6 +96,7 @@ export class Replica implements Coordinator {
     this.registry = new SharedRegistry(this.#connection, id)
     this.ports = new ApiPorts({
       id,
+      log,
       isShared: true,
       registry: this.registry,
       announce: () => this.#announcement.run(),

@@ -63,6 +63,7 @@ export class SoleManager implements Coordinator {
     this.ports = new ApiPorts({
       id: '',
       address,
+      log,
       isShared: false,
       registry: this.registry,
       route: (cluster) => this.shards.workload.route(cluster),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { silentLog } from '../../cluster/log.ts'
 import { ApiPorts } from '../ports/api-ports.ts'
 import { protectPublishedPorts } from './activator.ts'
 
@@ -18,7 +19,7 @@ function createPorts(t, { entries = new Map(), traffic = {}, servers = [] } = {}
       }
     },
   }
-  const ports = new ApiPorts({ registry, isShared: false, announce: async () => undefined })
+  const ports = new ApiPorts({ registry, log: silentLog, isShared: false, announce: async () => undefined })
   ports.router.listen = async () => true
   const slices = { listClustersAt: (port) => traffic[port] ?? [] }
   protectPublishedPorts({ ports, slices }, { isPortPublished: (port) => servers.includes(port) })

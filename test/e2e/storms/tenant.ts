@@ -15,12 +15,22 @@ type Kind = (typeof KINDS)[number]
 export class Tenant {
   readonly name: string
   /** Detects an unavailable control plane quickly. */
-  readonly client: Client
+  client!: Client
   /** The timeout for a slow control plane. */
-  readonly patient: Client
+  patient!: Client
+  port = 0
 
   constructor(name: string, kubeconfig: string) {
     this.name = name
+    this.connect(kubeconfig)
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.client.close(), this.patient.close()])
+  }
+
+  connect(kubeconfig: string): void {
+    this.port = Number(new URL(parseKubeconfig(kubeconfig).server).port)
     this.patient = new HttpsClient(parseKubeconfig(kubeconfig))
     this.client = new HttpsClient(parseKubeconfig(kubeconfig), { timeout: 5000, retries: 0 })
   }

@@ -77,12 +77,11 @@ export class World implements AsyncDisposable {
   async tenant(name: string, placement: 'namespaces' | 'single'): Promise<Tenant> {
     const object = { metadata: { name }, spec: { placement } }
     await eventually('the CRD is served', () => this.host.create(resources.virtualclusters, object, at))
-    const running = await eventually(`${name} runs`, async () => {
+    await eventually(`${name} runs`, async () => {
       const now = await this.host.get<VirtualCluster>(resources.virtualclusters, name, at)
-      return now.status?.phase === 'Running' && now
+      return now.status?.phase === 'Running'
     })
-    const secret = await this.host.get(resources.secrets, running.status!.kubeconfigSecret!, at)
-    const tenant = new Tenant(name, Buffer.from(secret['data'].kubeconfig as string, 'base64').toString())
+    const tenant = new Tenant(name, await this.#readKubeconfig(name))
     this.#tenants.push(tenant)
     await tenant.patient.create(resources.namespaces, { metadata: { name: 'shop' } })
     for (const namespace of ['default', 'shop'])
@@ -90,6 +89,22 @@ export class World implements AsyncDisposable {
         tenant.client.get(resources.serviceaccounts, 'default', { namespace }),
       )
     return tenant
+  }
+
+  async #readKubeconfig(name: string): Promise<string> {
+    const secret = await this.host.get(resources.secrets, `${name}-kubeconfig`, at)
+    return Buffer.from(secret['data'].kubeconfig as string, 'base64').toString()
+  }
+
+  /** Another program can take a port while the manager is down. A tenant reconnects only if the manager has reported that. */
+  async followMovedPorts(): Promise<void> {
+    const log = readFileSync(this.#log, 'utf8')
+    for (const tenant of this.#tenants) {
+      if (!log.includes(`${at.namespace}/${tenant.name} moved from port ${tenant.port},`)) continue
+      const kubeconfig = await this.#readKubeconfig(tenant.name)
+      await tenant.close()
+      tenant.connect(kubeconfig)
+    }
   }
 
   killManager(): void {
@@ -119,7 +134,7 @@ export class World implements AsyncDisposable {
     this.#over = true
     this.#manager?.kill('SIGKILL')
     await this.#engine.close()
-    for (const { client, patient } of this.#tenants) await Promise.all([client.close(), patient.close()])
+    for (const tenant of this.#tenants) await tenant.close()
     await this.host.close()
     await this.gateway[Symbol.asyncDispose]()
     await this.#plane[Symbol.asyncDispose]()

@@ -64,7 +64,7 @@ export async function startReplica(process: Process, name: string): Promise<Repl
   const runIfHeld = shards.run.bind(shards)
   // Simulated time passes within one real tick, and would use up the queue's time budget.
   const queue = new ReconcileQueue({ queue: createFairQueue({ clock }), clock: { steady: () => 0 }, log, runIfHeld })
-  const ports = new ApiPorts(fake({ registry, isShared: true, announce: ignore }))
+  const ports = new ApiPorts(fake({ registry, log, isShared: true, announce: ignore }))
   ports.router.listen = async () => true
   const ownership = {
     identity: IDENTITY,
