@@ -61,13 +61,16 @@ try {
   const idle = await taken()
   // One of these requests is this benchmark's own.
   each('cluster', COUNT, alone, idle, COUNT)
+  // The full collections that follow a load can take longer than REST, and cost as much as five idle minutes.
+  await pause(MINUTE)
+  const collected = await taken()
   await pause(MINUTE)
   const rested = await taken()
   publish({
     name: `CPU of a manager with ${COUNT} idle virtual clusters`,
-    value: (rested.cpu - idle.cpu) / (MINUTE / 100),
+    value: (rested.cpu - collected.cpu) / (MINUTE / 100),
     unit: '% of a core',
-    comparison: `${rested.requests - idle.requests} requests to the host`,
+    comparison: `${rested.requests - collected.requests} requests to the host`,
   })
 
   const pods = host.informer(resources.pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })
