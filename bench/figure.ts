@@ -5,13 +5,13 @@ interface Measure {
   readonly unit: string
   /** One value per round. */
   readonly values: readonly number[]
+  /** The highest acceptable median: of the cost ratios in a comparison, and otherwise of the values. */
+  readonly goal?: number
 }
 
 /** Tenantry and a reference, measured in the same rounds. */
 export interface Comparison extends Measure {
   readonly references: readonly number[]
-  /** The highest acceptable median of the cost ratios. */
-  readonly goal?: number
   /** Bounds that the median of the cost ratios keeps whatever the product does. Outside them, the measurement is at fault. */
   readonly control?: { readonly min?: number; readonly max?: number }
 }

@@ -18,7 +18,8 @@ export interface Result {
 /** Reports a figure without a reference, and hands it to `all.ts` for the benchmark page. */
 export function publish(result: Result): void {
   report(result)
-  save({ name: result.name, unit: result.unit, values: [result.value] })
+  const { name, unit, value, goal } = result
+  save({ name, unit, values: [value], ...(goal?.sign === '<=' && { goal: goal.value }) })
 }
 
 /** Reports the cost ratio of the rounds of `interleave`, and hands them to `all.ts` for the benchmark page. */

@@ -42,13 +42,12 @@ function renderSection(section: Section, record: SectionRecord | undefined): str
 }
 
 function renderTable({ reference = 'Reference' }: Section, figures: readonly Figure[]): string {
-  const hasGoals = figures.some((figure) => isComparison(figure) && figure.goal !== undefined)
-  const titles = figures.some(isComparison)
-    ? ['Tenantry', reference, 'Ratio', 'Range', ...(hasGoals ? ['Goal'] : [])]
-    : ['Result']
+  const hasGoals = figures.some(({ goal }) => goal !== undefined)
+  const columns = figures.some(isComparison) ? ['Tenantry', reference, 'Ratio', 'Range'] : ['Result']
+  const titles = [...columns, ...(hasGoals ? ['Goal'] : [])]
   const rows = figures.map((figure) => {
     const cells = formatCells(figure)
-    return [figure.name, ...titles.map((_, column) => cells[column] ?? '')]
+    return [figure.name, ...columns.map((_, column) => cells[column] ?? ''), ...(hasGoals ? [formatGoal(figure)] : [])]
   })
   const [header, ...body] = [['Measure', ...titles], ...rows].map((cells) => `| ${cells.join(' | ')} |\n`)
   return `${header!}|---|${'---:|'.repeat(titles.length)}\n${body.join('')}`
@@ -57,14 +56,22 @@ function renderTable({ reference = 'Reference' }: Section, figures: readonly Fig
 function formatCells(figure: Figure): string[] {
   const formatAmount = (values: readonly number[]): string => `${format(getMedian(values))} ${figure.unit}`.trim()
   if (!isComparison(figure)) return [formatAmount(figure.values)]
-  const [ratios, ratio, goal] = [getCostRatios(figure), getCostRatio(figure), figure.goal]
+  const [ratios, ratio] = [getCostRatios(figure), getCostRatio(figure)]
   return [
     formatAmount(figure.values),
     formatAmount(figure.references),
     ratio.toFixed(2),
     `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`,
-    goal === undefined ? '' : `${goal.toFixed(2)}, ${ratio <= goal ? 'met' : 'missed'}`,
   ]
+}
+
+function formatGoal(figure: Figure): string {
+  const { goal, unit, values } = figure
+  if (goal === undefined) return ''
+  const [text, result] = isComparison(figure)
+    ? [goal.toFixed(2), getCostRatio(figure)]
+    : [`${format(goal)} ${unit}`, getMedian(values)]
+  return `${text}, ${result <= goal ? 'met' : 'missed'}`
 }
 
 /** Plots the ratios as bars, with a line at 1. */

@@ -70,6 +70,12 @@ test('renderPage gives the median, the range and the verdict of a ratio, and no 
   assert.match(page, /differ by more than 15 %: "b", "c" \(\*\*goal missed/)
 })
 
+test('renderPage gives the verdict of a figure without a reference', () => {
+  const run = [90, 135].map((value) => ({ name: 'a', unit: 'ms', values: [value], goal: 100 }))
+  const page = renderPage({ ...JSON.parse(read('bench/figures.json')), DNS: createRecord(run) })
+  assert.ok(page.includes('| a | 90 ms | 100 ms, met |\n| a | 135 ms | 100 ms, missed |\n'))
+})
+
 test('every recorded run passes its controls', () => {
   for (const [title, { runs }] of Object.entries(JSON.parse(read('bench/figures.json'))))
     assert.deepEqual(runs.flatMap(findFaults), [], title)
