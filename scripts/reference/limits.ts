@@ -12,6 +12,7 @@ import { MAX_BODY_BYTES } from '../../src/apiserver/http/verbs.ts'
 import { THREAD_LIMITS } from '../../src/apiserver/large/thread.ts'
 import { defaultLimits as transportLimits } from '../../src/apiserver/transport/limits.ts'
 import { MAX_EXPRESSION_CHARACTERS } from '../../src/machinery/kinds/admissionregistration/limits.ts'
+import { MAX_ERRORS } from '../../src/machinery/field.ts'
 import { CRD_LIMITS } from '../../src/machinery/kinds/crd/limits.ts'
 import { MAX_DEFAULTED_BYTES } from '../../src/machinery/schema/defaults.ts'
 import { EVENT_SHARE } from '../../src/apiserver/registry/store-limit.ts'
@@ -133,6 +134,7 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     `${mebibytes(MAX_DECODED_BYTES)}, counting the bytes of strings, ${SCALAR_BYTES} for each key and scalar, and ${CONTAINER_BYTES} for each object and list, with aliases expanded; for a long file, ${MAX_FILE_EXPANSION} times its length`,
     '413 Request Entity Too Large, or the file or the webhook call fails; a larger stored object cannot grow',
   ],
+  ['Validation errors in one response', number(MAX_ERRORS), 'The response lists the first ones'],
   ['Nesting of a JSON object, also in a fork or a backup', `${MAX_DEPTH} levels`, 'The write, fork or restore fails'],
   [
     'Size of a computed response, or of one item of a list or watch: tables, discovery, YAML, indented JSON, errors, and the OpenAPI schema of one CRD version',

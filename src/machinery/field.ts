@@ -112,15 +112,17 @@ export function key(parent: string, name: string): string {
   return `${parent}[${name}]`
 }
 
+/** The errors that one response reports. A body of a few megabytes can have a million. */
+export const MAX_ERRORS = 1000
 /** The text of the errors that one response reports. Many errors may share one long path or quote one long value. */
 export const MAX_ERROR_CHARACTERS = 4 << 20
 
-/** Returns the first errors of a list: at least one, and more while their text is not too long. */
-export function limitErrorText(list: readonly FieldError[]): FieldError[] {
+/** Returns the first errors of a list: at least one, and more up to both limits. */
+export function limitErrors(list: readonly FieldError[]): FieldError[] {
   let characters = 0
-  return list.filter(
-    ({ field, message }, i) => (characters += field.length + message.length) <= MAX_ERROR_CHARACTERS || i === 0,
-  )
+  return list
+    .slice(0, MAX_ERRORS)
+    .filter(({ field, message }, i) => (characters += field.length + message.length) <= MAX_ERROR_CHARACTERS || i === 0)
 }
 
 /** An invalid value that the message does not show. */

@@ -2,7 +2,7 @@
  * The one table of API errors: each becomes a `Status` object with Kubernetes' own
  * code, reason and wording (k8s.io/apimachinery/pkg/api/errors), which clients match.
  */
-import { limitErrorText, type FieldError } from './field.ts'
+import { limitErrors, type FieldError } from './field.ts'
 import { goQuote } from './quote.ts'
 
 export interface StatusCause {
@@ -149,7 +149,7 @@ export const errors = {
 
   /** 422; `kind` is the Kind, as upstream has it here. */
   invalid: (gk: { group: string; kind: string }, name: string, all: readonly FieldError[]) => {
-    const list = limitErrorText(all)
+    const list = limitErrors(all)
     // Report each error once, whichever check found it.
     const texts = [...new Set(list.map((e) => `${e.field}: ${e.message}`))]
     const joined = texts.length === 1 ? texts[0]! : `[${texts.join(', ')}]`

@@ -91,3 +91,13 @@ test('deriveEntry gives up all but its newest content when the process is idle o
   )
   assert.deepEqual(views[0].object, objects[0])
 })
+
+test('a write to a subresource reports the first 1,000 of its validation errors', async () => {
+  const { send } = await testServer()
+  const path = '/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations'
+  const spec = { type: 'Limited', limited: { limitResponse: { type: 'Reject' } } }
+  const { json: created } = await send('POST', path, { metadata: { name: 'a' }, spec })
+  const { json } = await send('PUT', `${path}/a/status`, { ...created, status: { conditions: Array(5000).fill({}) } })
+  assert.equal(json.details.causes.length, 1000)
+  assert.equal(json.details.causes[0].field, 'status.conditions[0].type')
+})

@@ -1,12 +1,10 @@
 /** Collects the results of a validation. */
 import type { RE2JS } from 're2js'
-import { MAX_ERROR_CHARACTERS, type FieldError } from '../field.ts'
+import { MAX_ERROR_CHARACTERS, MAX_ERRORS, type FieldError } from '../field.ts'
 import { exceedsWorkLimit, workOf } from './pattern.ts'
 import type { Steps } from './steps.ts'
 import { WorkBudget } from '../work-budget.ts'
 
-/** Maximum reported errors: a body of a few megabytes can have a million errors. */
-const MAX_ERRORS = 1000
 /** Pattern work (see pattern.ts) that runs in one step: ten milliseconds at worst. */
 const AT_ONCE = 120_000
 

@@ -1,6 +1,6 @@
 /** The steps that create and update share: defaults, validation, generation, warnings. */
 import type { Call, CustomResource, ServedResource } from '../../contract.ts'
-import { limitErrorText, type FieldError } from '../../../machinery/field.ts'
+import { limitErrors, type FieldError } from '../../../machinery/field.ts'
 import { withKnownDefaults } from '../../../machinery/codec/spec-cache.ts'
 import { finalizerWarnings, validateMetadata } from '../../../machinery/kinds/index.ts'
 import type { KindRules } from '../../../machinery/kinds/contract.ts'
@@ -130,7 +130,7 @@ export function throwIfInvalid(served: ServedResource, name: string, list: reado
   if (list.length === 0) return
   if (served.info.group === VERBOSE) throw errors.invalid(groupKind(served), name, list)
   const seen = new Set<string>()
-  const once = limitErrorText(list).filter(({ type, field, message }) => {
+  const once = limitErrors(list).filter(({ type, field, message }) => {
     const text = `${type} ${field} ${message}`
     return !seen.has(text) && seen.add(text)
   })

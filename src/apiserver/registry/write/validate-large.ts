@@ -1,5 +1,5 @@
 /** Validates objects with very many members on the worker thread, with the same checks as other objects. */
-import { limitErrorText, type FieldError } from '../../../machinery/field.ts'
+import { limitErrors, type FieldError } from '../../../machinery/field.ts'
 import { validateMetadata, validateMetadataUpdate } from '../../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Call, Target } from '../../contract.ts'
@@ -10,9 +10,6 @@ import type { Core } from '../core.ts'
 import { warn, writtenRules } from '../core.ts'
 import { prepareJson } from '../stored.ts'
 import { addWarnings, contentErrors, customErrors, metadataRules } from './strategy.ts'
-
-/** Maximum reported errors, as for custom resources: a body of a few megabytes can have a million errors. */
-const MAX_ERRORS = 1000
 
 /** The parts of an object to validate. */
 export interface ValidationScope {
@@ -47,7 +44,7 @@ export async function validateObject(
     if (old !== undefined) all = all.concat(rules.validateUpdate?.(object, old) ?? [])
   }
   if (warns && all.length === 0) addWarnings(call, resource, object, old)
-  return limitErrorText(all.slice(0, MAX_ERRORS))
+  return limitErrors(all)
 }
 
 /** Runs {@link validateObject} on the helper thread. Only the metadata may be changed afterwards. */
