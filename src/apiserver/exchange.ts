@@ -33,6 +33,8 @@ export interface Exchange {
   respond(status: number, headers: Record<string, string>, body: Buffer | string): void
   /** Sends the headers immediately and returns a stream for the body. */
   stream(status: number, headers: Record<string, string>): ResponseStream
+  /** Makes a listener that drains or closes wait for this response even if it is a stream, as a large list is. */
+  holdListener?(): void
   /** Takes over the raw socket of an upgrade request (HTTP/1.1 only). */
   upgrade?(): Duplex
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { get } from 'node:https'
 import { once } from 'node:events'
+import { createInterface } from 'node:readline'
 import { after, before, suite, test } from 'node:test'
 import { JumpingClock } from '../../src/client/clock-fixture.ts'
 import { HttpsClient } from '../../src/client/https.ts'
@@ -177,6 +178,28 @@ suite('spec.sleep', () => {
       assert.equal((await send(admin, MAPS)).body.match(/"name":"map-/g)!.length, 6)
       await remove(engine)
     })
+
+  test('a list, or a watch with initial events, that wakes a cluster gets all of a large response', async () => {
+    await host.create('large', { spec: { sleep: { afterIdle: '1m' } } })
+    await host.phase('large', 'Running')
+    const admin = await readConnection(host, 'large')
+    const data = { text: 'x'.repeat(900_000) }
+    for (const name of 'abcde') await send(admin, MAPS, { metadata: { name, labels: { large: '' } }, data })
+    const waitForSleep = () =>
+      eventually('it is asleep', async () => (clock.jump(5000), (await getPhase('large')) === 'Sleeping'))
+    const path = `${MAPS}?labelSelector=large`
+    await waitForSleep()
+    assert.equal(JSON.parse((await send(admin, path)).body).items.length, 5)
+
+    await waitForSleep()
+    const options = 'sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true'
+    const input = await openResponse(admin, `${path}&watch=true&${options}`)
+    const types = []
+    for await (const line of createInterface({ input })) if (types.push(JSON.parse(line).type) === 6) break
+    input.destroy()
+    assert.deepEqual(types, [...Array(5).fill('ADDED'), 'BOOKMARK'])
+    await remove('large')
+  })
 
   test('a dedicated cluster measures its idle time in its own process', async () => {
     await host.create('own', { spec: { engine: 'dedicated' } })

@@ -128,6 +128,7 @@ function timeoutOf(options: HandlerOptions, query: Query): number {
 
 async function respondInTime(options: HandlerOptions, info: RequestInfo, query: Query, reply: Reply): Promise<void> {
   if (isLongRunning(info)) return respond(options, info, query, reply, undefined)
+  reply.exchange.holdListener?.()
   const milliseconds = timeoutOf(options, query)
   const { promise: inTime, resolve, reject } = Promise.withResolvers<boolean>()
   const cancel = after(milliseconds, () => resolve(false))

@@ -51,6 +51,7 @@ export abstract class OpenExchange implements Exchange {
   protected responded = false
   /** Whether the response is a stream, which only the two ends can finish. */
   #streaming = false
+  #holdsListener = false
   #controller: AbortController | undefined
   #gone = false
   #reading: { body: BodyRead; since: number } | undefined
@@ -102,8 +103,13 @@ export abstract class OpenExchange implements Exchange {
     if (!this.responded) this.respond(500, { 'content-type': 'text/plain; charset=utf-8' }, 'internal error\n')
   }
 
+  holdListener(): void {
+    this.#holdsListener = true
+  }
+
+  /** Whether the response is a stream that a closing listener ends instead of waiting for it. */
   get streaming(): boolean {
-    return this.#streaming
+    return this.#streaming && !this.#holdsListener
   }
 
   /** Called when the client disconnects or the server closes. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { get } from 'node:https'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -188,6 +189,20 @@ export function testEngine(
       await read('last')
       await assert.rejects(read('late'), /not found/)
       assert.match(readFileSync(join(options.auditDir, 'teams.red.log'), 'utf8'), /"name":"audited"/)
+    })
+
+    await t.test('the disposal lets a client finish a large list', async (step) => {
+      step.after(async () => (plane = await plane[Symbol.asyncDispose]().then(() => start())))
+      const data = { text: 'x'.repeat(1e6) }
+      await request(async (client) => {
+        for (let i = 0; i < 12; i++)
+          await client.create(resources.configmaps, { metadata: { name: `large-${i}`, namespace: 'default' }, data })
+      })
+      const { server: url, ca, clientCertificate: cert, clientKey: key } = connection
+      const [response] = await once(get(`${url}/api/v1/configmaps`, { ca, cert, key, agent: false }), 'response')
+      // The client is slower than the drain and the flush of watches, and the kernel cannot buffer the whole list.
+      const [body] = await Promise.all([sleep(2000).then(() => buffer(response)), plane[Symbol.asyncDispose]()])
+      assert.equal(JSON.parse(body).items.filter((one) => one.data?.text === data.text).length, 12)
     })
 
     await t.test('a control plane that has crashed reports its exit and counts as busy', async () => {

@@ -129,18 +129,19 @@ export class Standby {
     const { id, fairShare } = this.#options
     let release: (() => void) | undefined
     try {
+      const query = new Query(exchange.query)
+      const info = parseRequest(exchange.method, decodePath(exchange.path), query)
+      // A watch with initial events is how client-go lists.
+      const isWatch = info.verb === 'watch' && query.get('sendInitialEvents') !== 'true'
+      if (!isWatch) exchange.holdListener?.()
       if (this.#endpoint === undefined) {
         if (this.#documents?.serve(exchange) === true) return
-        const query = new Query(exchange.query)
-        const info = parseRequest(exchange.method, decodePath(exchange.path), query)
         if (isProbe(info)) return exchange.respond(200, { 'content-type': 'text/plain; charset=utf-8' }, 'ok')
         const caller = classifyCaller(exchange, this.#settings, this.#options.clock.now())
         if (caller === 'unknown') throw errors.unauthorized()
         if (caller === 'pod')
           throw errors.serviceUnavailable('the virtual cluster is asleep, and its own pods do not wake it')
         release = fairShare.admitLongRunning(id, estimateRequestBytes(exchange))
-        // A watch with initial events is how client-go lists.
-        const isWatch = info.verb === 'watch' && query.get('sendInitialEvents') !== 'true'
         if (isWatch && Number(query.get('resourceVersion')) > 0) return await this.#watch(exchange, query)
         const userAgent = exchange.headers['user-agent']
         // With Retry-After, client-go would repeat the request ten times before it reports the cause.
