@@ -15,12 +15,19 @@ const toCore: ReadonlyMap<string, string> = new Map(renamed.map(([core, event]) 
 
 /** core/v1 → events.k8s.io/v1 */
 export function newEventOf(object: KubeObject): KubeObject {
-  return rename(object, toNew)
+  const event = rename(object, toNew)
+  // Only the core group writes these fields when they are empty.
+  if (event['reportingController'] === '') delete event['reportingController']
+  if (event['reportingInstance'] === '') delete event['reportingInstance']
+  return event
 }
 
 /** events.k8s.io/v1 → core/v1 */
 export function coreEventOf(object: KubeObject): KubeObject {
-  return rename(object, toCore)
+  const event = rename(object, toCore)
+  event['reportingComponent'] ??= ''
+  event['reportingInstance'] ??= ''
+  return event
 }
 
 function rename(object: KubeObject, names: ReadonlyMap<string, string>): KubeObject {

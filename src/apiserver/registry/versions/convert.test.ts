@@ -70,3 +70,19 @@ test('a v1 autoscaler round-trips as a v2 autoscaler with one metric', () => {
   })
   assert.deepEqual(convert(converted, 'autoscaling/v2'), rich)
 })
+
+test('events.k8s.io omits empty reporting fields, and updates an Event that has none', async () => {
+  const cluster = await testCluster()
+  const empty = { reportingComponent: '', reportingInstance: '' }
+  for (const [name, fields] of Object.entries({ empty, absent: {} })) {
+    await cluster.create('v1/events', { metadata: { name, namespace: 'default' }, involvedObject: {}, ...fields })
+    const target = cluster.target('events.k8s.io/v1/events', 'default', name)
+    const { object } = await cluster.api.patch(call, target, 'merge', { metadata: { labels: { a: 'b' } } })
+    assert.doesNotMatch(Object.keys(object).join(), /reporting/)
+    assert.partialDeepStrictEqual(
+      (await cluster.api.get(call, cluster.target('v1/events', 'default', name))).object,
+      empty,
+    )
+    await assert.rejects(cluster.api.patch(call, target, 'merge', { reportingInstance: 'i' }), /field is immutable/)
+  }
+})

@@ -164,7 +164,14 @@ function strict(names: Names): KindRules {
       const out: Errors = []
       if (!same(event['series'], old['series'])) series(event, out)
       for (const [errorValue, field] of fields) {
-        immutable(event[field], old[field], errorValue, out, errorValueOf(errorValue, event[field]))
+        // Go does not tell an empty string or a zero from an absent field.
+        immutable(
+          event[field] || undefined,
+          old[field] || undefined,
+          errorValue,
+          out,
+          errorValueOf(errorValue, event[field]),
+        )
       }
       return out
     },
