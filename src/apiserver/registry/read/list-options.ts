@@ -68,10 +68,10 @@ export function parseResourceVersion(
   reject: (message: string) => Error = (message) => errors.badRequest(`invalid resource version: ${message}`),
 ): number | undefined {
   if (text === undefined || text === '') return undefined
-  const value = /^[0-9]{1,16}$/.test(text) ? Number(text) : Number.NaN
-  if (!Number.isSafeInteger(value)) {
-    const quoted = JSON.stringify(text)
-    throw reject(`resourceVersion: Invalid value: ${quoted}: strconv.ParseUint: parsing ${quoted}: invalid syntax`)
-  }
-  return value
+  const value = /^[0-9]+$/.test(text) ? Number(text) : Number.NaN
+  if (Number.isSafeInteger(value)) return value
+  // No revision reaches this value, so the request is treated as one for a future revision.
+  if (Number.isFinite(value) && BigInt(text) < 2n ** 64n) return Number.MAX_SAFE_INTEGER
+  const [quoted, why] = [JSON.stringify(text), Number.isNaN(value) ? 'invalid syntax' : 'value out of range']
+  throw reject(`resourceVersion: Invalid value: ${quoted}: strconv.ParseUint: parsing ${quoted}: ${why}`)
 }

@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import { call, pod, captureStatusError, testCluster } from '../fixture.ts'
 import type { TestCluster } from '../fixture.ts'
 import { decodeContinue, encodeContinue } from './continue-token.ts'
+import { parseResourceVersion } from './list-options.ts'
 import type { ListCall, Listed } from '../../contract.ts'
 import { metaOf } from '../../contract.ts'
 import { StatusError } from '../../../machinery/status.ts'
@@ -179,4 +180,10 @@ test('continue tokens survive a round trip', () => {
     message:
       "invalid continue token: continue key is not valid: invalid character '\\u009e' looking for beginning of value",
   })
+})
+
+test('parseResourceVersion accepts every unsigned 64-bit integer, and names the fault of other text', () => {
+  assert.equal(parseResourceVersion('18446744073709551615'), Number.MAX_SAFE_INTEGER)
+  assert.throws(() => parseResourceVersion('18446744073709551616'), /value out of range$/)
+  assert.throws(() => parseResourceVersion('-1'), /invalid syntax$/)
 })
