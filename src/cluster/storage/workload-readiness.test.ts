@@ -14,6 +14,7 @@ const WORKLOADS = [
   { kind: 'ReplicaSet', status: READY, reset: { replicas: 2 } },
   { kind: 'ReplicationController', group: 'core', status: READY, reset: { replicas: 2 } },
   { kind: 'StatefulSet', status: READY, reset: { replicas: 2, availableReplicas: 0 } },
+  { kind: 'Job', group: 'batch', status: { active: 1, ready: 1 }, reset: { active: 1, ready: 0 } },
   { kind: 'DaemonSet', status: { numberReady: 2, numberAvailable: 2 }, reset: { numberReady: 0 } },
   {
     kind: 'Deployment',
@@ -22,7 +23,7 @@ const WORKLOADS = [
   },
 ].map(({ kind, group = 'apps', status, reset }) => ({
   key: `${group}/${kind.toLowerCase()}s/default/web`,
-  object: { kind, apiVersion: group === 'core' ? 'v1' : 'apps/v1', metadata: { name: 'web' }, status },
+  object: { kind, apiVersion: group === 'core' ? 'v1' : `${group}/v1`, metadata: { name: 'web' }, spec: {}, status },
   reset,
 }))
 

@@ -8,9 +8,11 @@ import type { KubeObject } from '../../machinery/object.ts'
 export const WORKLOAD_PREFIXES: readonly string[] = [
   ...['replicasets', 'deployments', 'statefulsets', 'daemonsets'].map((plural) => prefixOf('apps', plural)),
   prefixOf('', 'replicationcontrollers'),
+  prefixOf('batch', 'jobs'),
 ]
 
 interface WorkloadStatus {
+  readonly ready?: number
   readonly readyReplicas?: number
   readonly availableReplicas?: number
   readonly numberReady?: number
@@ -21,6 +23,7 @@ interface WorkloadStatus {
 /** Returns undefined if the workload reports no ready pod. */
 export function resetReadiness(workload: KubeObject): KubeObject | undefined {
   const {
+    ready = 0,
     readyReplicas = 0,
     numberReady = 0,
     availableReplicas: _replicas,
@@ -28,13 +31,14 @@ export function resetReadiness(workload: KubeObject): KubeObject | undefined {
     conditions = [],
     ...rest
   } = (workload['status'] ?? {}) as WorkloadStatus
-  if (readyReplicas + numberReady === 0) return undefined
+  if (ready + readyReplicas + numberReady === 0) return undefined
   const kept = conditions.filter(({ type }) => type !== 'Available')
   const status = {
     ...rest,
     // Kubernetes omits the other counts when they are 0.
     ...(workload.kind === 'StatefulSet' && { availableReplicas: 0 }),
     ...(workload.kind === 'DaemonSet' && { numberReady: 0 }),
+    ...(workload.kind === 'Job' && { ready: 0 }),
     ...(kept.length > 0 && { conditions: kept }),
   }
   return { ...workload, status }
