@@ -119,7 +119,11 @@ test(`storms, ${rounds} of them, seed ${seed}`, { skip: skipWithout(programs, 'a
       return once(other.listen(port, '127.0.0.1'), 'listening')
     })
     await converged(world, [calm, ...tenants])
-    assert.notEqual(tenants[0].port, port)
+    const { items } = await eventually('an event reports the move', async () => {
+      const list = await world.host.list(resources.events, { ...at, fieldSelector: 'reason=PortChanged' })
+      return list.items.length > 0 && list
+    })
+    assert.match(items.map(({ message }) => message).join(), new RegExp(`from port ${port} to port ${tenants[0].port}`))
   })
 
   for (let round = 0; round < rounds; round++) {

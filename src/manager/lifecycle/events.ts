@@ -22,6 +22,14 @@ const find = (status: VirtualClusterStatus | undefined, wanted: Condition['type'
 export const hasEngineChanged = (before: VirtualClusterStatus | undefined, { engine }: VirtualClusterStatus): boolean =>
   before?.engine !== undefined && engine !== undefined && before.engine.name !== engine.name
 
+/** Returns both ports if nothing else of the endpoint has changed. */
+function findPortChange(before: string | undefined, after: string | undefined): readonly [string, string] | undefined {
+  if (before === after) return undefined
+  const [from, to] = [URL.parse(before ?? ''), URL.parse(after ?? '')]
+  if (from === null || from.hostname !== to?.hostname || from.port === to.port) return undefined
+  return [from.port || '443', to.port || '443']
+}
+
 export function* listEvents(
   before: VirtualClusterStatus | undefined,
   after: VirtualClusterStatus,
@@ -46,6 +54,13 @@ export function* listEvents(
     yield ['Normal', 'Waking', `the virtual cluster is waking up because of ${wakeCause}`]
   if (phase === 'Running' && before?.phase !== phase)
     yield ['Normal', phase, `the API server is serving at ${endpoint!}`]
+  const ports = findPortChange(before?.endpoint, endpoint)
+  if (ports !== undefined)
+    yield [
+      'Warning',
+      'PortChanged',
+      `the API server moved from port ${ports[0]} to port ${ports[1]}, because the old port is in use or spec.expose has changed; run "tenantry connect" again to update a kubeconfig`,
+    ]
   if (phase === 'Paused' && before?.phase !== phase) yield ['Normal', phase, 'the virtual cluster was paused']
   if (before !== undefined && isAsleep({ status: after }) && !isAsleep({ status: before })) {
     const isScheduled = Date.parse(before.nextSleep?.time ?? '') <= now
