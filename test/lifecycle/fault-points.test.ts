@@ -1,5 +1,6 @@
 /** Lets each fault hit each transition at every point of its progress. Random sequences rarely find a window of one turn. */
 import { test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { inspect } from 'node:util'
 import { finish, runSteps, type Step } from './commands.ts'
 import { Model } from './model.ts'
@@ -53,4 +54,7 @@ for (const transition of TRANSITIONS)
           throw new Error(inspect(steps, { depth: 3, breakLength: Infinity, compact: true }), { cause })
         }
       }
+    // The simulation never returns to the event loop, in which the runner reports results and checks for progress.
+    process.emit('test:progress')
+    await nextTurn()
   })
