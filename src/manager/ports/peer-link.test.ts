@@ -66,3 +66,13 @@ test('spliceToPeer passes a request, and closes the peer when the client has gon
   client.destroy()
   await new Promise((resolve) => pod.once('close', resolve))
 })
+
+test('spliceToPeer does not reset a client that writes while it reads the end of a response', async (t) => {
+  const [client, pod] = await forward(t)
+  // The default buffers of Linux hold this, so the peer closes before the client reads.
+  await Promise.race([once(pod.resume().end(Buffer.alloc(512 << 10)), 'close'), delay(500)])
+  let bytes = 0
+  client.on('data', (chunk) => ((bytes += chunk.length), client.write('window update')))
+  await once(client, 'end')
+  assert.equal(bytes, 512 << 10)
+})

@@ -29,6 +29,7 @@ export type PeerHandler = (request: PeerRequest, socket: Socket, accept: () => v
 
 const MAX_LINE_BYTES = 2048
 const HANDSHAKE_TIMEOUT_MS = 5000
+const CLOSE_GRACE_PERIOD_MS = 5000
 /** Tenants' pods can reach the port. At the limit, a new connection closes the oldest unauthenticated one. */
 const MAX_HANDSHAKES = 1024
 /** A connection keeps the small read buffer until one read fills it, so most watches never get the large one. */
@@ -145,7 +146,8 @@ export function spliceToPeer(client: Socket, peer: Socket, yieldIfDue?: () => Pr
   if (client.destroyed) peer.destroy()
   if (peer.destroyed) client.destroy()
   client.once('close', () => peer.destroySoon()).pipe(peer)
-  peer.once('end', () => client.end()).once('close', () => client.destroySoon())
+  // An HTTP/2 client writes while it reads. A closed socket would answer with a reset, which discards the unsent bytes.
+  peer.once('end', () => client.end()).once('close', () => destroyAfterGracePeriod(client.end().resume()))
   peer.on('data', (chunk: Buffer) => {
     const slice = yieldIfDue?.()
     const written = new Promise((resolve) => client.write(chunk, resolve))
@@ -154,6 +156,13 @@ export function spliceToPeer(client: Socket, peer: Socket, yieldIfDue?: () => Pr
     void Promise.all([slice, written]).then(() => peer.resume())
   })
   peer.resume()
+}
+
+/** Bounds the time in which a client can read the bytes that are on their way to it. */
+export function destroyAfterGracePeriod(client: Socket): void {
+  if (client.destroyed) return
+  const timer = setTimeout(() => client.destroy(), CLOSE_GRACE_PERIOD_MS)
+  client.once('close', () => clearTimeout(timer))
 }
 
 /** Reads a line after which the other side waits, so no further bytes are consumed. Leaves the socket paused. */

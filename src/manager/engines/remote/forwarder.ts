@@ -1,7 +1,7 @@
 /** Passes the connections of a virtual cluster's clients to its pod or child process, without decrypting them. */
 import type { Socket } from 'node:net'
 import type { ApiProxy, ProxiedConnections } from '../../../cluster/contract.ts'
-import { callPeer, spliceToPeer, type PeerAddress } from '../../ports/peer-link.ts'
+import { callPeer, destroyAfterGracePeriod, spliceToPeer, type PeerAddress } from '../../ports/peer-link.ts'
 import type { Link } from './link.ts'
 import type { PodCalls } from './protocol.ts'
 
@@ -16,6 +16,7 @@ export class Forwarder implements ProxiedConnections {
   readonly #yieldIfDue: () => Promise<void> | undefined
   readonly #ids = new Map<Socket, string>()
   #lastId = 0
+  #isStopped = false
 
   /** @param yieldIfDue shares the event loop with the packed clusters: see FairShare */
   constructor(link: Link<PodCalls>, pod: PeerAddress, proxy: ApiProxy, yieldIfDue: () => Promise<void> | undefined) {
@@ -23,8 +24,18 @@ export class Forwarder implements ProxiedConnections {
     this.#link = link
     this.#pod = pod
     this.#proxy = proxy
-    // The data in the pod may be out of date from now on.
-    link.once('disconnect', () => this.#ids.forEach((_, socket) => socket.destroySoon()))
+    link.once('disconnect', () => {
+      for (const socket of this.#ids.keys()) {
+        // Without its link, a pod that still serves may have stale data.
+        if (this.#isStopped) destroyAfterGracePeriod(socket)
+        else socket.destroySoon()
+      }
+    })
+  }
+
+  /** Records that the pod has confirmed its stop. It serves no further request, so its last responses may finish. */
+  markStopped(): void {
+    this.#isStopped = true
   }
 
   accept(socket: Socket, client = socket.remoteAddress ?? ''): void {
@@ -35,10 +46,11 @@ export class Forwarder implements ProxiedConnections {
     void callPeer(this.#pod, { type: 'forward', cluster: '', client, from }, TIMEOUTS).then((upstream) => {
       if (upstream === undefined) return void socket.destroy()
       // The pod cannot know that this replica was evicted, so the check applies to each piece of a request.
-      socket.on(
-        'data',
-        () => (this.#link.connected && this.#proxy.mayServe()) || (socket.destroy(), upstream.destroy()),
-      )
+      socket.on('data', () => {
+        if (this.#isStopped || (this.#link.connected && this.#proxy.mayServe())) return
+        socket.destroy()
+        upstream.destroy()
+      })
       spliceToPeer(socket, upstream, this.#yieldIfDue)
     })
   }

@@ -132,6 +132,7 @@ export class RemotePlane implements ControlPlane {
     const { remote, loan } = this.#session
     await Promise.all([this.client.close(), this.admin.close()])
     const response = await remote.link.call('stop', undefined, STOP_TIMEOUT_MS).catch(() => undefined)
+    if (response !== undefined) this.connections.markStopped()
     this.#stopped = { response, at: this.#clock.steady() }
     await loan.close()
   }
