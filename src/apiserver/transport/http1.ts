@@ -100,7 +100,7 @@ export class Http1Connection implements Connection {
 
   drain(now: number): boolean {
     this.#leaving = true
-    if (this.#exchanges.size > 0) return this.#exchanges.values().every(({ streaming }) => streaming)
+    if (this.#exchanges.size > 0) return this.#exchanges.values().every(({ isLongRunning }) => isLongRunning)
     if (now - this.#idleSince < QUIET_MS) return false
     this.leave()
     return true
@@ -108,7 +108,7 @@ export class Http1Connection implements Connection {
 
   close(): void {
     this.leave()
-    for (const exchange of this.#exchanges) if (exchange.streaming) exchange.leave()
+    for (const exchange of this.#exchanges) if (exchange.isLongRunning) exchange.leave()
   }
 
   destroy(): void {

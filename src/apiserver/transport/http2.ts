@@ -100,12 +100,12 @@ export class Http2Connection implements Connection, StreamConnection {
     // Go's client does not always retry when its new connection is closed before the first request.
     if (this.#last === 0 && now - this.#born < QUIET_MS) return false
     this.leave()
-    return this.#exchanges.values().every(({ streaming }) => streaming)
+    return this.#exchanges.values().every(({ isLongRunning }) => isLongRunning)
   }
 
   close(): void {
     this.leave()
-    for (const exchange of this.#exchanges.values()) if (exchange.streaming) exchange.leave()
+    for (const exchange of this.#exchanges.values()) if (exchange.isLongRunning) exchange.leave()
   }
 
   destroy(): void {

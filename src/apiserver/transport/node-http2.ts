@@ -96,12 +96,12 @@ export class NodeHttp2Connection implements Connection {
   drain(now: number): boolean {
     if (this.#exchanges.size === 0 && now - this.#openedAt < QUIET_MS) return false
     this.leave()
-    return this.#exchanges.values().every(({ streaming }) => streaming)
+    return this.#exchanges.values().every(({ isLongRunning }) => isLongRunning)
   }
 
   close(): void {
     this.leave()
-    for (const exchange of this.#exchanges) if (exchange.streaming) exchange.leave()
+    for (const exchange of this.#exchanges) if (exchange.isLongRunning) exchange.leave()
   }
 
   destroy(): void {

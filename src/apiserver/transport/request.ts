@@ -108,7 +108,7 @@ export abstract class OpenExchange implements Exchange {
   }
 
   /** Whether the response is a stream that a closing listener ends instead of waiting for it. */
-  get streaming(): boolean {
+  get isLongRunning(): boolean {
     return this.#streaming && !this.#holdsListener
   }
 
