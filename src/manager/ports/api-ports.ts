@@ -1,7 +1,7 @@
 /**
  * The only owner of the API server ports. A cluster has its port from its first start until its deletion, whatever runs
  * behind it, so no connection is refused while a control plane starts, stops or moves. The activator's ports come from the
- * same ranges, and last as long.
+ * same ranges, and last as long. A port changes only if another program has taken it while no manager listened.
  */
 import type { ApiProxy } from '../../cluster/contract.ts'
 import { API_PORT_RANGES, shufflePorts, type PortRange } from '../../cluster/startup/ports.ts'
