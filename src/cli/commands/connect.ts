@@ -16,7 +16,7 @@ import { hostOptions, readInteger, readString, formatArguments, type Command, ty
 import { addContext, ContextTakenError, type ContextTarget } from '../../operations/connect/contexts.ts'
 import { limitedAccessOptions, readLimitedAccess } from '../connect/limited-access.ts'
 import { keepContext } from '../connect/port-forward.ts'
-import { probeEndpoint, resolveConnection, type Service } from '../../operations/connect/route.ts'
+import { probeEndpoint, readAdminConnections, resolveConnection, type Service } from '../../operations/connect/route.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
@@ -94,8 +94,13 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
     server !== undefined || input.options['no-forward'] === true
       ? ({ route: 'direct', connection: server === undefined ? own : await overrideServer(found, server) } as const)
       : await resolveConnection(host.client, cluster, own, backend)
-  if (route === 'unreachable')
-    printMessage(`virtual cluster "${name}" is unreachable at ${own.server}, and no pod on the host serves it`)
+  if (route === 'unreachable') {
+    // A manager that has just started may have moved the cluster to another port during the probe.
+    if ((await readAdminConnections(host, cluster)).own.server !== own.server) return connect(host, input)
+    printMessage(
+      `virtual cluster "${name}" is unreachable at ${own.server}, and no pod on the host serves it; check that its manager runs and connect again, or give another address with --server`,
+    )
+  }
   if (backend !== undefined && server === undefined && admin.server !== own.server)
     printMessage(
       `the proxy at ${own.server} is unreachable or untrusted from this machine, so the kubeconfig has the address ${admin.server}; use --no-forward for that of the proxy`,

@@ -22,11 +22,14 @@ const find = (status: VirtualClusterStatus | undefined, wanted: Condition['type'
 export const hasEngineChanged = (before: VirtualClusterStatus | undefined, { engine }: VirtualClusterStatus): boolean =>
   before?.engine !== undefined && engine !== undefined && before.engine.name !== engine.name
 
-/** Returns both ports if nothing else of the endpoint has changed. */
+const hasIpAddress = ({ hostname }: URL): boolean => /^([\d.]+|\[.+\])$/.test(hostname)
+
+/** Returns both ports if nothing else of the endpoint has changed, apart from the IP address of the replica. */
 function findPortChange(before: string | undefined, after: string | undefined): readonly [string, string] | undefined {
   if (before === after) return undefined
   const [from, to] = [URL.parse(before ?? ''), URL.parse(after ?? '')]
-  if (from === null || from.hostname !== to?.hostname || from.port === to.port) return undefined
+  if (from === null || to === null || from.port === to.port) return undefined
+  if (from.hostname !== to.hostname && !(hasIpAddress(from) && hasIpAddress(to))) return undefined
   return [from.port || '443', to.port || '443']
 }
 
@@ -54,7 +57,8 @@ export function* listEvents(
     yield ['Normal', 'Waking', `the virtual cluster is waking up because of ${wakeCause}`]
   if (phase === 'Running' && before?.phase !== phase)
     yield ['Normal', phase, `the API server is serving at ${endpoint!}`]
-  const ports = findPortChange(before?.endpoint, endpoint)
+  // A cluster that has just been exposed still serves at its earlier endpoint.
+  const ports = before?.endpoint === after.localEndpoint ? undefined : findPortChange(before?.endpoint, endpoint)
   if (ports !== undefined)
     yield [
       'Warning',

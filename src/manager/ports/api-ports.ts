@@ -1,11 +1,10 @@
 /**
  * The only owner of the API server ports. A cluster has its port from its first start until its deletion, whatever runs
  * behind it, so no connection is refused while a control plane starts, stops or moves. The activator's ports come from the
- * same ranges, and last as long. A port changes only if another program has taken it while no manager listened.
+ * same ranges, and last as long. A port changes only if another program has it at the address of the cluster's holder.
  */
 import type { ApiProxy } from '../../cluster/contract.ts'
 import { API_PORT_RANGES, shufflePorts, type PortRange } from '../../cluster/startup/ports.ts'
-import type { Log } from '../../controllers/contract.ts'
 import type { RegistryEntries } from '../state/registry-entries.ts'
 import { PortClaims, TRAFFIC_ROLES } from './claims.ts'
 import { Router, type RouterOptions } from './router.ts'
@@ -17,7 +16,6 @@ const OVERFLOW_RANGE: PortRange = { first: 40_000, last: 49_999 }
 
 export interface ApiPortsOptions extends RouterOptions, Pick<ApiProxy, 'mayServe'> {
   readonly registry: RegistryEntries
-  readonly log: Log
   /** Resolves when the other replicas know of a new claim. */
   announce(): Promise<void>
 }

@@ -9,6 +9,7 @@ import { defaultLimits } from '../../apiserver/transport/limits.ts'
 import { forEachInBatches } from '../../client/batches.ts'
 import { TimeBudget } from '../../store/time-budget.ts'
 import type { ProxiedConnections } from '../../cluster/contract.ts'
+import type { Log } from '../../controllers/contract.ts'
 import { callPeer, spliceToPeer, TCP_OPTIONS, type PeerAddress } from './peer-link.ts'
 
 /** A control plane, or the endpoint of a sleeping one. */
@@ -33,6 +34,7 @@ export interface RouterOptions {
   /** The id of this replica. */
   readonly id: string
   readonly address: string
+  readonly log: Log
   /** Whether other replicas may take a cluster over. */
   readonly isShared: boolean
   /** @param cluster `namespace/name` */
@@ -68,6 +70,8 @@ export class Router {
   readonly #ports = new Map<number, Port>()
   /** Claimed ports that could not be bound yet, with their clusters. */
   readonly #unbound = new Map<number, string>()
+  /** The unbound ports whose retry has failed too. Each is logged once. */
+  readonly #blocked = new Set<number>()
   readonly #sockets = new Set<Socket>()
   /** The client connections that this replica forwards, each with its peer once that has accepted it. */
   readonly #forwarded = new Map<Socket, PeerAddress | undefined>()
@@ -85,6 +89,10 @@ export class Router {
     return this.#forwarded.size
   }
 
+  get blockedPorts(): number {
+    return this.#blocked.size
+  }
+
   /** Binds the ports that are known so far. Until then the address may belong to another replica. */
   open(): void {
     if (this.#state === 'new') this.#state = 'open'
@@ -97,19 +105,27 @@ export class Router {
     if (this.#state !== 'open') return Promise.resolve(false)
     const known = this.#ports.get(port)
     if (known?.cluster === cluster) return known.bound
-    this.closePort(port)
+    known?.server.close()
+    const isRetry = this.#unbound.delete(port)
     const server = createServer({ ...TCP_OPTIONS, pauseOnConnect: true }, (socket) => void this.#serve(socket, cluster))
     // The control plane explains its own, lower limit to the client.
     server.maxConnections = 2 * defaultLimits.connections
     const bound = new Promise<boolean>((resolve) => {
-      server.on('error', () => {
+      server.on('error', (error) => {
         // Accepting may fail for want of file descriptors; the next one may succeed.
         if (server.listening) return
-        if (this.#ports.get(port)?.server === server && this.#ports.delete(port)) this.#unbound.set(port, cluster)
         resolve(false)
+        if (this.#ports.get(port)?.server !== server) return
+        this.#ports.delete(port)
+        this.#unbound.set(port, cluster)
+        // A single manager moves the cluster to another port instead.
+        if (isRetry && this.#options.isShared) this.#reportBlocked(port, cluster, error)
       })
       server.once('close', () => resolve(false))
-      server.listen({ host: this.#options.address, port }, () => resolve(true))
+      server.listen({ host: this.#options.address, port }, () => {
+        this.#blocked.delete(port)
+        resolve(true)
+      })
     })
     this.#ports.set(port, { cluster, server, bound })
     return bound
@@ -124,6 +140,7 @@ export class Router {
     this.#ports.get(port)?.server.close()
     this.#ports.delete(port)
     this.#unbound.delete(port)
+    this.#blocked.delete(port)
   }
 
   /** Stops listening. Open connections continue. */
@@ -188,6 +205,14 @@ export class Router {
       },
     )
     await Promise.all(drains)
+  }
+
+  #reportBlocked(port: number, cluster: string, { message }: Error): void {
+    if (this.#blocked.has(port)) return
+    this.#blocked.add(port)
+    this.#options.log.warn(
+      `virtual cluster ${cluster} is unreachable through this replica: ${message}; free port ${port}, or the cluster gets another port when it moves here`,
+    )
   }
 
   #track(socket: Socket): void {

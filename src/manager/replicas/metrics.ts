@@ -25,6 +25,11 @@ export function registerReplicaMetrics(registry: Registry, getReplica: () => Rep
     'Open connections that this replica forwards to another.',
     ({ router }) => router.forwardedConnections,
   )
+  gauge(
+    'tenantry_replica_blocked_ports',
+    'API server ports on which this replica cannot listen.',
+    ({ router }) => router.blockedPorts,
+  )
   registry.counter(
     {
       name: 'tenantry_replica_shard_label_failures_total',
