@@ -97,6 +97,22 @@ describe('fair share', () => {
     assert.deepEqual(share.load, { seats: 0, waiting: 0 })
   })
 
+  test('runs a small urgent request before the large urgent writes that wait', async (t) => {
+    let now = 0
+    t.mock.method(performance, 'now', () => now)
+    const share = new FairShare()
+    const order: string[] = []
+    const send = async (name: string, bodyBytes: number) => {
+      const admitted = share.admit('a', { urgent: true, bodyBytes })
+      const seat = admitted instanceof Promise ? await admitted : admitted
+      now += 5
+      order.push(name)
+      seat.release()
+    }
+    await Promise.all([...['a', 'b', 'c', 'd'].map((name) => send(name, 20_000)), send('lease', 500)])
+    assert.deepEqual(order, ['a', 'lease', 'b', 'c', 'd'])
+  })
+
   test('admits urgent requests during a flood from the same tenant', async () => {
     const share = new FairShare({ seats: 4, reserve: 2, slice: 60_000 })
     const held = []

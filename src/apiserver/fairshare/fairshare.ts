@@ -57,6 +57,8 @@ export interface SeatRequest {
   readonly cost?: number
   /** Whether the request precedes its tenant's other requests. @default false */
   readonly urgent?: boolean
+  /** The declared size of the body. @default 0 */
+  readonly bodyBytes?: number
   /** Aborts the wait. Read only if the request has to wait. */
   readonly signal?: AbortSignal
 }
@@ -90,6 +92,9 @@ const CLIENT_MEMORY_EXCEEDED =
 const ADMITTED = 'no longer waiting'
 /** Every waiter has already been admitted, so the wait has no limit. */
 const HELPERS = { seats: Math.max(1, availableParallelism() - 1), reserve: 0, quantum: 1, queue: 1e6, maxWait: 300_000 }
+
+/** A larger write takes many time slices. It keeps its urgent seat, but gets and Lease renewals may pass it. */
+const MAX_URGENT_BODY_BYTES = 8 << 10
 
 export class FairShare {
   readonly #options: FairShareOptions
@@ -130,17 +135,18 @@ export class FairShare {
    * @throws StatusError 429 with retryAfterSeconds when the queue is full or the wait times out; the signal's reason
    */
   admit(cluster: string, request: SeatRequest = {}): HeldSeat | Promise<HeldSeat> {
-    const { cost = 1, urgent = false } = request
+    const { cost = 1, urgent = false, bodyBytes = 0 } = request
+    const runsFirst = urgent && bodyBytes <= MAX_URGENT_BODY_BYTES
     // Urgent and normal requests have separate queues, so that neither can starve the other.
     const line = urgent ? `${cluster}!` : cluster
     const seats = this.#rounds.seatsOf(cost)
-    const held = new HeldSeats(this, cluster, line, seats, urgent)
+    const held = new HeldSeats(this, cluster, line, seats, runsFirst)
     if (this.#rounds.enter(line, seats)) {
-      const pause = this.#timeSlicer.enter(cluster, urgent)
+      const pause = this.#timeSlicer.enter(cluster, runsFirst)
       return pause === undefined ? held : pause.then(() => held)
     }
     return this.#queue(cluster, line, seats, request.signal)
-      .then(() => this.#timeSlicer.enter(cluster, urgent))
+      .then(() => this.#timeSlicer.enter(cluster, runsFirst))
       .then(() => held)
   }
 

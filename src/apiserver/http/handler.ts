@@ -322,6 +322,10 @@ class Cost {
     this.#exchange = exchange
   }
 
+  get bodyBytes(): number {
+    return Number(this.#exchange.headers['content-length'] ?? 0)
+  }
+
   get signal(): AbortSignal {
     return this.#exchange.signal
   }
