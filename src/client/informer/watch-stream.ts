@@ -48,22 +48,28 @@ const LENGTH_PREFIX_BYTES = 4
 
 /** Splits a stream into length-prefixed frames. */
 export class FrameSplitter {
-  #rest: Buffer = Buffer.alloc(0)
+  #parts: Buffer[] = []
+  /** What the next frame, or its prefix, still lacks. Joining the parts for each chunk would take quadratic time. */
+  #missingBytes = LENGTH_PREFIX_BYTES
 
   /** @throws RangeError when a frame is too long */
   push(chunk: Uint8Array): Buffer[] {
-    const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
-    const all = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes])
+    this.#parts.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length))
+    this.#missingBytes -= chunk.length
+    if (this.#missingBytes > 0) return []
+    const all = this.#parts.length === 1 ? this.#parts[0]! : Buffer.concat(this.#parts)
     const out: Buffer[] = []
-    let at = 0
-    while (all.length - at >= LENGTH_PREFIX_BYTES) {
-      const length = all.readUInt32BE(at)
+    for (let at = 0; ;) {
+      const length = all.length - at < LENGTH_PREFIX_BYTES ? 0 : all.readUInt32BE(at)
       if (length > MAX_EVENT_BYTES) throw new RangeError(`a watch event is longer than ${MAX_EVENT_BYTES} bytes`)
-      if (all.length - at < LENGTH_PREFIX_BYTES + length) break
-      at += LENGTH_PREFIX_BYTES + length
-      out.push(all.subarray(at - length, at))
+      const end = at + LENGTH_PREFIX_BYTES + length
+      if (end > all.length) {
+        this.#parts = at === all.length ? [] : [all.subarray(at)]
+        this.#missingBytes = end - all.length
+        return out
+      }
+      out.push(all.subarray(end - length, end))
+      at = end
     }
-    this.#rest = all.subarray(at)
-    return out
   }
 }
