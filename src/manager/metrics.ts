@@ -71,19 +71,21 @@ export function registerOrphanMetric(registry: Registry, countOrphans: () => num
 
 /** Registers the gauges of stored data. They are read from the budget at each scrape. */
 export function budgetMetrics(registry: Registry, getBudget: () => MemoryBudget): void {
-  const labels = ['virtual_cluster']
-  const used = registry.gauge({
-    name: 'tenantry_store_used_bytes',
-    help: 'Data that a virtual cluster stores, without events. Only clusters whose data is in memory have a series.',
-    labels,
-    series: Infinity,
-  })
-  const limit = registry.gauge({
-    name: 'tenantry_store_limit_bytes',
-    help: 'Data that a virtual cluster may store. A change shows once the cluster runs.',
-    labels,
-    series: Infinity,
-  })
+  const register = (name: string, help: string, field: 'storedBytes' | 'limitBytes'): void =>
+    registry.addListedGauge({ name, help, labels: ['virtual_cluster'] }, function* () {
+      for (const account of getBudget().accounts.values())
+        yield [[`${account.namespace}/${account.name}`], account[field]]
+    })
+  register(
+    'tenantry_store_used_bytes',
+    'Data that a virtual cluster stores, without events. Only clusters whose data is in memory have a series.',
+    'storedBytes',
+  )
+  register(
+    'tenantry_store_limit_bytes',
+    'Data that a virtual cluster may store. A change shows once the cluster runs.',
+    'limitBytes',
+  )
   registry.gauge(
     { name: 'tenantry_memory_budget_bytes', help: 'Memory available for the data of all virtual clusters.' },
     () => getBudget().budgetBytes,
@@ -99,17 +101,4 @@ export function budgetMetrics(registry: Registry, getBudget: () => MemoryBudget)
     { name: 'tenantry_memory_waiting_virtual_clusters', help: 'Virtual clusters that do not fit into memory.' },
     () => getBudget().waitingCount,
   )
-  let shown = new Set<string>()
-  registry.onRender(() => {
-    const departed = shown
-    shown = new Set()
-    for (const { namespace, name, storedBytes, limitBytes } of getBudget().accounts.values()) {
-      const label = `${namespace}/${name}`
-      used.set(storedBytes, [label])
-      limit.set(limitBytes, [label])
-      shown.add(label)
-      departed.delete(label)
-    }
-    for (const label of departed) for (const gauge of [used, limit]) gauge.delete([label])
-  })
 }

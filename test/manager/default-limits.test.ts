@@ -8,7 +8,7 @@ import { Registry } from '../../src/apiserver/metrics/registry.ts'
 import { API_PORT_RANGES, countPorts, hasPort } from '../../src/cluster/startup/ports.ts'
 import { networkPolicy } from '../../src/install/workload.ts'
 import { POD_PORTS } from '../../src/manager/engines/remote/protocol.ts'
-import { syncerMetrics } from '../../src/manager/metrics.ts'
+import { budgetMetrics, syncerMetrics } from '../../src/manager/metrics.ts'
 import { DEFAULT_DNS_PORT_RANGES, DnsPorts } from '../../src/manager/networking/dns-ports.ts'
 import { DNS_LINK_PORT } from '../../src/manager/networking/installation.ts'
 import { ApiPorts } from '../../src/manager/ports/api-ports.ts'
@@ -90,4 +90,19 @@ test("the syncer's metrics have a series for each cluster", () => {
     registry.renderInPieces().reduce((sum, piece) => sum + Number(piece.includes('_count{')), 0),
     LARGEST,
   )
+})
+
+test("the budget's metrics have a series for each cluster, and read one cluster for each piece of a scrape", () => {
+  const registry = new Registry()
+  let reads = 0
+  const count = (name) => ({ namespace: 'team', name, storedBytes: ++reads, limitBytes: 1 })
+  const accounts = { values: () => clusters.values().map(count) }
+  budgetMetrics(registry, () => ({ accounts, budgetBytes: 0, totalBytes: 0, waitingCount: 0 }))
+  let series = 0
+  for (const piece of registry.renderInPieces()) {
+    assert.ok(reads <= 1, `one piece has read ${reads} clusters`)
+    reads = 0
+    if (piece.startsWith('tenantry_store_limit_bytes{')) series++
+  }
+  assert.equal(series, LARGEST)
 })

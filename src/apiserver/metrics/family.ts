@@ -22,6 +22,8 @@ export interface HistogramOptions extends MetricOptions {
 
 const SERIES = 2000
 
+type KeyedSeries<C> = readonly [key: string, { readonly labels: Labels; readonly cell: C }]
+
 /** One cell per label set. Hot paths may hold on to a cell. */
 abstract class Family<C> {
   readonly name: string
@@ -63,11 +65,17 @@ abstract class Family<C> {
   }
 
   *render(): Generator<string> {
-    if (this.#cells.size === 0) return
+    yield* this.renderSeries([...this.#cells])
+  }
+
+  /** Of several series with one key, the last one counts. */
+  protected *renderSeries(series: readonly KeyedSeries<C>[]): Generator<string> {
+    if (series.length === 0) return
     const { help, stability, labels = [] } = this.options
     yield formatHeader(this.name, stability === undefined ? help : `[${stability}] ${help}`, this.type)
-    const sorted = [...this.#cells].toSorted(([a], [b]) => (a < b ? -1 : 1))
-    for (const [, { labels: values, cell }] of sorted) yield this.show(formatLabels(labels, values), cell)
+    const sorted = series.toSorted((a, b) => (a[0] < b[0] ? -1 : Number(a[0] > b[0])))
+    for (const [i, [key, { labels: values, cell }]] of sorted.entries())
+      if (key !== sorted[i + 1]?.[0]) yield this.show(formatLabels(labels, values), cell)
   }
 
   protected abstract readonly type: string
@@ -136,6 +144,28 @@ export class Gauge extends Numbers {
 
   /** A gauge describes the current state, so it is not reset. */
   protected override clear(): void {}
+}
+
+/** Returns the series of a gauge. A scrape may read them over several event-loop ticks. */
+export type ListSeries = () => Iterable<readonly [labels: Labels, value: number]>
+
+/** A gauge that keeps no series between scrapes. Its source bounds their number. */
+export class ListedGauge extends Gauge {
+  readonly #list: ListSeries
+
+  constructor(options: MetricOptions, list: ListSeries) {
+    super(options)
+    this.#list = list
+  }
+
+  override *render(): Generator<string> {
+    const series: KeyedSeries<Cell>[] = []
+    for (const [labels, value] of this.#list()) {
+      series.push([labels.join('\0'), { labels, cell: { value } }])
+      yield ''
+    }
+    yield* this.renderSeries(series)
+  }
 }
 
 /** How values are distributed. */

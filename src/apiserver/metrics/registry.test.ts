@@ -129,3 +129,12 @@ test('a deleted cluster leaves no series', () => {
   waits.forget('t1')
   assert.ok(!registry.render().includes('t1'))
 })
+
+test('a listed gauge shows only the present series, in order and once each', () => {
+  const registry = new Registry()
+  let names = ['b', 'a', 'b']
+  registry.addListedGauge({ name: 'g', help: 'G.', labels: ['x'] }, () => names.map((name, i) => [[name], i]))
+  assert.equal(registry.render(), '# HELP g G.\n# TYPE g gauge\ng{x="a"} 1\ng{x="b"} 2\n')
+  names = []
+  assert.equal(registry.render(), '')
+})

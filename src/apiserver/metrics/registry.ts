@@ -1,5 +1,13 @@
 /** The metrics of one cluster, or of a process. */
-import { Counter, Gauge, Histogram, type HistogramOptions, type MetricOptions } from './family.ts'
+import {
+  Counter,
+  Gauge,
+  Histogram,
+  ListedGauge,
+  type HistogramOptions,
+  type ListSeries,
+  type MetricOptions,
+} from './family.ts'
 import type { FamilyText } from './text.ts'
 
 type Metric = Counter | Gauge | Histogram
@@ -21,6 +29,10 @@ export class Registry {
 
   gauge(options: MetricOptions, read?: () => number): Gauge {
     return this.add(new Gauge(options, read))
+  }
+
+  addListedGauge(options: Omit<MetricOptions, 'series'>, list: ListSeries): void {
+    this.add(new ListedGauge(options, list))
   }
 
   histogram(options: HistogramOptions): Histogram {
@@ -50,10 +62,7 @@ export class Registry {
 
   /** Like `render`, for a caller that lets other work run between the pieces. Some of them are empty. */
   *renderInPieces(): Generator<string> {
-    for (const work of this.#before) {
-      work()
-      yield ''
-    }
+    for (const work of this.#before) work()
     for (const [, metric] of [...this.#metrics].toSorted(([a], [b]) => (a < b ? -1 : 1))) yield* metric.render()
   }
 }

@@ -1,5 +1,5 @@
 /** The metrics that describe the whole installation. Of several replicas, the one that runs the singletons reports them. */
-import type { Gauge } from '../../apiserver/metrics/family.ts'
+import type { Gauge, ListSeries } from '../../apiserver/metrics/family.ts'
 import type { Registry } from '../../apiserver/metrics/registry.ts'
 import type { Clock } from '../../client/clock.ts'
 import type { Informer } from '../../client/contract.ts'
@@ -43,30 +43,27 @@ export class InstallationMonitor {
       { name: 'tenantry_blocked_deletions', help: 'VirtualClusters that have status.deletionBlocked.' },
       () => this.#running?.virtualClusters.list().filter(({ status }) => status?.deletionBlocked).length ?? 0,
     )
-    const gauge = registry.gauge({
-      name: 'tenantry_virtual_cluster_status',
-      help: '1 for the phase of a virtual cluster and the reason of its condition Ready. One replica reports all clusters.',
-      labels: ['virtual_cluster', 'phase', 'reason'],
-      series: Infinity,
-    })
-    this.#show(registry, gauge, (object) => [listStatusLabels(object)])
-    const failing = registry.gauge({
-      name: 'tenantry_virtual_cluster_access_failing',
-      help: '1 if the condition Exposed or KubeconfigsWritten of a virtual cluster reports a failure. One replica reports all clusters.',
-      labels: ['virtual_cluster', 'condition', 'reason'],
-      series: Infinity,
-    })
-    this.#show(registry, failing, listAccessFailures)
+    registry.addListedGauge(
+      {
+        name: 'tenantry_virtual_cluster_status',
+        help: '1 for the phase of a virtual cluster and the reason of its condition Ready. One replica reports all clusters.',
+        labels: ['virtual_cluster', 'phase', 'reason'],
+      },
+      () => this.#listSeries((object) => [listStatusLabels(object)]),
+    )
+    registry.addListedGauge(
+      {
+        name: 'tenantry_virtual_cluster_access_failing',
+        help: '1 if the condition Exposed or KubeconfigsWritten of a virtual cluster reports a failure. One replica reports all clusters.',
+        labels: ['virtual_cluster', 'condition', 'reason'],
+      },
+      () => this.#listSeries(listAccessFailures),
+    )
   }
 
-  /** Sets the gauge to 1 for the series of each VirtualCluster at every scrape. */
-  #show(registry: Registry, gauge: Gauge, listSeries: (object: VirtualCluster) => string[][]): void {
-    let shown: string[][] = []
-    registry.onRender(() => {
-      for (const labels of shown) gauge.delete(labels)
-      shown = (this.#running?.virtualClusters.list() ?? []).flatMap(listSeries)
-      for (const labels of shown) gauge.set(1, labels)
-    })
+  *#listSeries(listLabels: (object: VirtualCluster) => string[][]): ReturnType<ListSeries> {
+    for (const object of this.#running?.virtualClusters.list() ?? [])
+      for (const labels of listLabels(object)) yield [labels, 1]
   }
 
   /** Returns a function that stops the monitor. */
