@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
+import { eventually } from '../../../test/support/eventually.ts'
 import { createCluster, resources, type HostCluster } from '../../index.ts'
+import { ControlPlaneEndpoints } from '../../syncer/host/control-plane-services.ts'
 import { ControlPlaneServices, ServiceNameTakenError } from './host-services.ts'
 
 const namespace = 'fronts'
@@ -113,4 +115,26 @@ suite('ControlPlaneServices', () => {
       false,
     )
   })
+})
+
+test('ControlPlaneServices ignores an EndpointSlice in another namespace that names a cluster', async () => {
+  await using host = await createCluster({ nodes: 0 })
+  const owner = { namespace: 'default', name: 'team-a' }
+  const metadata = {
+    name: 'team-a-ipv4',
+    labels: { 'tenantry.dev/answers': 'api' },
+    annotations: { 'tenantry.dev/cluster': 'default/team-a', 'tenantry.dev/addresses': '10.96.0.99' },
+  }
+  const slice = { metadata, addressType: 'IPv4', endpoints: [], ports: [{ name: 'https', port: 40_001 }] }
+  await host.client.create(resources.endpointslices, slice, { namespace: 'kube-public' })
+  // As in a manager, the syncer is the first to index the shared cache.
+  const endpoints = new ControlPlaneEndpoints(host.client)
+  const services = new ControlPlaneServices(host.client)
+  await services.ready()
+  assert.deepEqual(
+    [services.getApiPort(owner), services.has(owner, 'api'), endpoints.of(owner)],
+    [undefined, false, []],
+  )
+  await host.client.create(resources.endpointslices, slice, { namespace: owner.namespace })
+  await eventually('the own slice counts', () => services.getApiPort(owner) === 40_001 && services.has(owner, 'api'))
 })

@@ -21,9 +21,12 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import {
+  addOwnerIndex,
   CLUSTER_IPS_ANNOTATION,
   CONTROL_PLANE_ROLE_LABEL,
   CONTROL_PLANE_SELECTION,
+  findOwner,
+  OWNER_INDEX,
   type Owner,
 } from '../../syncer/host/control-plane-services.ts'
 import { INSTALLATION_ANNOTATION } from '../api/virtual-cluster.ts'
@@ -98,15 +101,15 @@ export class ControlPlaneServices {
   readonly #services: Informer
   readonly #slices: Informer<EndpointSlice>
   readonly #options: ControlPlaneServicesOptions
-  /** The last cluster IPs of each Service, by `namespace/cluster/service`, in case its EndpointSlices are deleted with it. */
-  readonly #lastAddresses = new Map<string, readonly string[]>()
+  /** The last cluster IPs of each Service, by virtual cluster and name, in case its EndpointSlices are deleted with it. */
+  readonly #lastAddresses = new Map<string, Map<string, readonly string[]>>()
   /** Unreported address changes, by `namespace/name` of the VirtualCluster. */
   readonly #moves = new Map<string, Map<ServiceRole, string>>()
 
   /** The ports that the EndpointSlices of DNS Services name. */
   readonly dnsPorts: PublishedPorts = {
     portOf: (cluster) => this.#slices.byIndex(OWNER_INDEX, cluster).flatMap(listDnsPorts)[0],
-    clustersAt: (port) => this.#slices.byIndex(DNS_PORT_INDEX, String(port)).map((slice) => keyOf(ownerOf(slice)!)),
+    clustersAt: (port) => this.#slices.byIndex(DNS_PORT_INDEX, String(port)).map((slice) => keyOf(findOwner(slice)!)),
   }
 
   /**
@@ -119,11 +122,7 @@ export class ControlPlaneServices {
     this.#addresses = addresses.filter(mayBeEndpoint)
     this.#services = host.informer(resources.services, CONTROL_PLANE_SELECTION)
     this.#slices = host.informer(resources.endpointslices, CONTROL_PLANE_SELECTION)
-    for (const informer of [this.#services, this.#slices])
-      informer.addIndex(OWNER_INDEX, (object) => {
-        const owner = ownerOf(object)
-        return owner === undefined ? [] : [keyOf(owner)]
-      })
+    for (const informer of [this.#services, this.#slices]) addOwnerIndex(informer)
     this.#slices.addIndex(DNS_PORT_INDEX, (slice) => listDnsPorts(slice).map(String))
     this.#slices.addIndex(PORT_INDEX, ({ ports }) => (ports ?? []).map(({ port }) => String(port)))
   }
@@ -164,7 +163,7 @@ export class ControlPlaneServices {
   onChange(handler: (owner: Owner) => void): () => void {
     const stops = [this.#services, this.#slices].map((informer) =>
       informer.onEvent(({ type, object }) => {
-        const owner = ownerOf(object)
+        const owner = findOwner(object)
         if (type !== 'add' && owner !== undefined) handler(owner)
       }),
     )
@@ -198,7 +197,8 @@ export class ControlPlaneServices {
 
   #remember(owner: Owner, name: string, role: ServiceRole, addresses: readonly string[]): void {
     const previous = this.#getPreviousAddresses(owner, name)?.[0]
-    this.#lastAddresses.set(`${keyOf(owner)}/${name}`, addresses)
+    const last = this.#lastAddresses.get(keyOf(owner)) ?? new Map<string, readonly string[]>()
+    this.#lastAddresses.set(keyOf(owner), last.set(name, addresses))
     if (previous === undefined || previous === addresses[0]) return
     const message =
       `the Service ${owner.namespace}/${name} was deleted and its address ${previous} is no longer available; ` +
@@ -296,10 +296,11 @@ export class ControlPlaneServices {
   clearStaleEndpoints(isStopped: (owner: Owner) => boolean, signal: AbortSignal): Promise<void> {
     const { installation } = this.#options
     return this.#clearSlices(signal, (slice, address) => {
-      const owner = ownerOf(slice)
       const isMaintained =
         installation !== undefined && slice.metadata.annotations?.[INSTALLATION_ANNOTATION] === installation
-      return !isMaintained && !this.#addresses.includes(address) && owner !== undefined && isStopped(owner)
+      if (isMaintained || this.#addresses.includes(address)) return false
+      const owner = findOwner(slice)
+      return owner !== undefined && isStopped(owner)
     })
   }
 
@@ -332,8 +333,7 @@ export class ControlPlaneServices {
   /** Deletes the Services and EndpointSlices that were created for a virtual cluster. */
   async remove(owner: Owner): Promise<void> {
     this.#moves.delete(keyOf(owner))
-    for (const name of [...listServiceNames(owner.name, 'api'), ...listServiceNames(owner.name, 'dns')])
-      this.#lastAddresses.delete(`${keyOf(owner)}/${name}`)
+    this.#lastAddresses.delete(keyOf(owner))
     const where = { namespace: owner.namespace }
     for (const [resource, informer] of [
       [resources.endpointslices, this.#slices],
@@ -353,11 +353,12 @@ export class ControlPlaneServices {
 
   /** Returns the cluster IPs that a Service had when it was last seen. */
   #getPreviousAddresses(owner: Owner, name: string): readonly string[] | undefined {
-    const remembered = this.#lastAddresses.get(`${keyOf(owner)}/${name}`)
+    const remembered = this.#lastAddresses.get(keyOf(owner))?.get(name)
     if (remembered !== undefined) return remembered
-    const slice = ['ipv4', 'ipv6']
-      .map((family) => this.#slices.get(owner.namespace, `${name}-${family}`))
-      .find((found) => found !== undefined && ownerOf(found)?.name === owner.name)
+    const slices = this.#slices.byIndex(OWNER_INDEX, keyOf(owner))
+    const [slice] = ['ipv4', 'ipv6'].flatMap((family) =>
+      slices.filter(({ metadata }) => metadata.name === `${name}-${family}`),
+    )
     return slice?.metadata.annotations?.[CLUSTER_IPS_ANNOTATION]?.split(',')
   }
 
@@ -414,7 +415,7 @@ function listDnsPorts(slice: KubeObject): number[] {
   const port = slice['ports']?.[0]?.port as number | undefined
   return slice.metadata.labels?.[CONTROL_PLANE_ROLE_LABEL] === 'dns' &&
     port !== undefined &&
-    ownerOf(slice) !== undefined
+    findOwner(slice) !== undefined
     ? [port]
     : []
 }
@@ -430,20 +431,11 @@ function buildMetadata({ namespace, name }: Owner, role: ServiceRole, own: strin
   }
 }
 
-/** An index of Services and EndpointSlices by virtual cluster. */
-const OWNER_INDEX = 'owner'
 /** An index of DNS EndpointSlices by port. */
 const DNS_PORT_INDEX = 'dns-port'
 /** An index of all EndpointSlices by port. */
 const PORT_INDEX = 'published-port'
 const keyOf = ({ namespace, name }: Owner): string => `${namespace}/${name}`
-
-function ownerOf({ metadata }: KubeObject): Owner | undefined {
-  const [namespace, name, ...rest] = metadata.annotations?.[CLUSTER_ANNOTATION]?.split('/') ?? []
-  return name === undefined || rest.length > 0 || namespace !== metadata.namespace
-    ? undefined
-    : { namespace: namespace!, name }
-}
 
 export const describeTakenNames = ({ namespace, name }: Pick<Owner, 'namespace' | 'name'>, role: ServiceRole): string =>
   `the Services ${listServiceNames(name, role).join(' and ')} in namespace ${namespace} are not this virtual cluster's; rename one of them`
@@ -458,7 +450,7 @@ export function getOwnAddresses(
 }
 
 function belongsTo(service: KubeObject, { name }: Pick<Owner, 'name'>, role: ServiceRole): boolean {
-  return service.metadata.labels?.[CONTROL_PLANE_ROLE_LABEL] === role && ownerOf(service)?.name === name
+  return service.metadata.labels?.[CONTROL_PLANE_ROLE_LABEL] === role && findOwner(service)?.name === name
 }
 
 function clusterIps({

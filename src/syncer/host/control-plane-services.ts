@@ -26,23 +26,35 @@ interface Slice extends KubeObject {
   readonly ports?: readonly { readonly name: string; readonly protocol: 'TCP' | 'UDP'; readonly port: number }[]
 }
 
-const BY_OWNER = 'owner'
+/** An index of Services and EndpointSlices by the `namespace/name` of their virtual cluster. */
+export const OWNER_INDEX = 'owner'
+
+/** Only objects in the VirtualCluster's namespace count. Tenant objects may be there too, but never have the label. */
+export function findOwner({ metadata }: KubeObject): Owner | undefined {
+  const [namespace, name, ...rest] = metadata.annotations?.[annotations.cluster]?.split('/') ?? []
+  return name === undefined || rest.length > 0 || namespace !== metadata.namespace
+    ? undefined
+    : { namespace: namespace!, name }
+}
+
+export function addOwnerIndex(informer: Informer): void {
+  informer.addIndex(OWNER_INDEX, (object) =>
+    findOwner(object) === undefined ? [] : [object.metadata.annotations![annotations.cluster]!],
+  )
+}
 
 export class ControlPlaneEndpoints {
   readonly #slices: Informer
 
   constructor(host: Client) {
     this.#slices = host.informer(resources.endpointslices, CONTROL_PLANE_SELECTION)
-    this.#slices.addIndex(BY_OWNER, (slice) => [slice.metadata.annotations?.[annotations.cluster] ?? ''])
+    addOwnerIndex(this.#slices)
   }
 
   of({ namespace, name }: Owner): readonly ControlPlaneEndpoint[] {
     const out: ControlPlaneEndpoint[] = []
-    for (const slice of this.#slices.byIndex(BY_OWNER, `${namespace}/${name}`) as Slice[]) {
+    for (const slice of this.#slices.byIndex(OWNER_INDEX, `${namespace}/${name}`) as Slice[]) {
       const { labels, annotations: sliceAnnotations } = slice.metadata
-      // Only slices in the VirtualCluster's namespace count. Tenant objects may be there too, but never have the
-      // label.
-      if (slice.metadata.namespace !== namespace) continue
       const addresses = (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses)
       const arePods = (slice.endpoints ?? []).every(({ targetRef }) => targetRef !== undefined)
       for (const { name: portName, protocol, port } of slice.ports ?? [])
