@@ -4,27 +4,29 @@ import type { InformerEvent } from '../contract.ts'
 
 type Handler<T extends KubeObject> = (event: InformerEvent<T>) => void
 
-/** Names never contain NUL. */
-const keyOf = (namespace: string, name: string): string => `${namespace}\0${name}`
-const keyOfObject = (object: KubeObject): string => keyOf(object.metadata.namespace ?? '', object.metadata.name ?? '')
+/** Stands for a namespace and a name. V8 would intern a joined key at each lookup. */
+interface Slot<T> {
+  object: T
+}
+
+const listObjects = <T>(slots: Iterable<Slot<T>> = []): T[] => [...slots].map(({ object }) => object)
 
 const MAX_LINEAR_SEARCH = 16
 
 /** Groups objects by the values that a function returns for them. */
 class Index<T extends KubeObject> {
   readonly #of: (object: T) => readonly string[]
-  readonly #values = new Map<string, Map<string, T>>()
+  readonly #values = new Map<string, Set<Slot<T>>>()
 
   constructor(of: (object: T) => readonly string[]) {
     this.#of = of
   }
 
   get(value: string): T[] {
-    const found = this.#values.get(value)
-    return found === undefined ? [] : [...found.values()]
+    return listObjects(this.#values.get(value))
   }
 
-  replace(key: string, before: T | undefined, after: T | undefined): void {
+  replace(slot: Slot<T>, before: T | undefined, after: T | undefined): void {
     const values = after === undefined ? [] : this.#of(after)
     if (before !== undefined) {
       // An EndpointSlice can have thousands of values, for which a linear search would take quadratic time.
@@ -32,24 +34,24 @@ class Index<T extends KubeObject> {
       for (const value of this.#of(before)) {
         if (kept?.has(value) ?? values.includes(value)) continue
         const bucket = this.#values.get(value)
-        bucket?.delete(key)
+        bucket?.delete(slot)
         if (bucket?.size === 0) this.#values.delete(value)
       }
     }
-    if (after === undefined) return
     for (const value of values) {
       let bucket = this.#values.get(value)
-      if (bucket === undefined) this.#values.set(value, (bucket = new Map()))
-      bucket.set(key, after)
+      if (bucket === undefined) this.#values.set(value, (bucket = new Set()))
+      bucket.add(slot)
     }
   }
 }
 
-const NAMESPACE = '\0namespace'
-
 /** Invariant: a change is applied to the objects and all indexes before the first handler is called. */
 export class Cache<T extends KubeObject> {
-  readonly #objects = new Map<string, T>()
+  /** In order of arrival. */
+  readonly #slots = new Set<Slot<T>>()
+  /** By namespace and name. */
+  readonly #namespaces = new Map<string, Map<string, Slot<T>>>()
   readonly #indexes = new Map<string, Index<T>>()
   /** Copied on write, so that an event goes to the handlers that were registered when it happened. */
   #handlers: readonly Handler<T>[] = []
@@ -58,20 +60,19 @@ export class Cache<T extends KubeObject> {
   /** @param onError receives exceptions of handlers */
   constructor(onError: (error: unknown) => void) {
     this.#onError = onError
-    this.#indexes.set(NAMESPACE, new Index((object) => [object.metadata.namespace ?? '']))
   }
 
   get size(): number {
-    return this.#objects.size
+    return this.#slots.size
   }
 
   get(namespace: string, name: string): T | undefined {
-    return this.#objects.get(keyOf(namespace, name))
+    return this.#namespaces.get(namespace)?.get(name)?.object
   }
 
   list(namespace?: string): T[] {
-    if (namespace === undefined || namespace === '') return [...this.#objects.values()]
-    return this.#indexes.get(NAMESPACE)!.get(namespace)
+    if (namespace === undefined || namespace === '') return listObjects(this.#slots)
+    return listObjects(this.#namespaces.get(namespace)?.values())
   }
 
   /** @throws Error if the index does not exist, which is a bug in the caller */
@@ -84,7 +85,7 @@ export class Cache<T extends KubeObject> {
   addIndex(name: string, of: (object: T) => readonly string[]): void {
     if (this.#indexes.has(name)) return
     const index = new Index(of)
-    for (const [key, object] of this.#objects) index.replace(key, undefined, object)
+    for (const slot of this.#slots) index.replace(slot, undefined, slot.object)
     this.#indexes.set(name, index)
   }
 
@@ -101,39 +102,52 @@ export class Cache<T extends KubeObject> {
   /** Stores an object. An unchanged resourceVersion causes no event. */
   put(object: T): void {
     const events: InformerEvent<T>[] = []
-    this.#store(keyOfObject(object), object, events)
+    this.#store(object, events)
     this.#notify(events)
   }
 
   /** Removes an object. `last` is its last state. */
   delete(last: T): void {
-    const key = keyOfObject(last)
-    const old = this.#objects.get(key)
-    if (old === undefined) return
-    this.#remove(key, old)
+    const slot = this.#findSlot(last)
+    if (slot === undefined) return
+    this.#remove(slot)
     this.#notify([{ type: 'delete', object: last }])
   }
 
   /** Replaces the contents of the cache. All changes are applied before the first event is delivered. */
   replace(objects: readonly T[]): void {
     const events: InformerEvent<T>[] = []
-    const keys = new Set(objects.map(keyOfObject))
-    for (const [key, object] of this.#objects) {
-      if (keys.has(key)) continue
-      this.#remove(key, object)
-      events.push({ type: 'delete', object })
+    const kept = new Set(objects.map((object) => this.#findSlot(object)))
+    for (const slot of this.#slots) {
+      if (kept.has(slot)) continue
+      this.#remove(slot)
+      events.push({ type: 'delete', object: slot.object })
     }
-    for (const object of objects) this.#store(keyOfObject(object), object, events)
+    for (const object of objects) this.#store(object, events)
     this.#notify(events)
   }
 
-  #store(key: string, object: T, events: InformerEvent<T>[]): void {
-    const old = this.#objects.get(key)
+  #findSlot({ metadata }: T): Slot<T> | undefined {
+    return this.#namespaces.get(metadata.namespace ?? '')?.get(metadata.name ?? '')
+  }
+
+  #addSlot(object: T): Slot<T> {
+    const { namespace = '', name = '' } = object.metadata
+    const slot = { object }
+    this.#slots.add(slot)
+    this.#namespaces.set(namespace, (this.#namespaces.get(namespace) ?? new Map<string, Slot<T>>()).set(name, slot))
+    return slot
+  }
+
+  #store(object: T, events: InformerEvent<T>[]): void {
+    const found = this.#findSlot(object)
+    const old = found?.object
     const { resourceVersion, uid } = object.metadata
     const same = old !== undefined && old.metadata.uid === uid
     if (same && resourceVersion !== undefined && old.metadata.resourceVersion === resourceVersion) return
-    this.#objects.set(key, object)
-    for (const index of this.#indexes.values()) index.replace(key, old, object)
+    const slot = found ?? this.#addSlot(object)
+    slot.object = object
+    for (const index of this.#indexes.values()) index.replace(slot, old, object)
     if (same) {
       events.push({ type: 'update', object, old })
       return
@@ -143,9 +157,13 @@ export class Cache<T extends KubeObject> {
     events.push({ type: 'add', object })
   }
 
-  #remove(key: string, old: T): void {
-    this.#objects.delete(key)
-    for (const index of this.#indexes.values()) index.replace(key, old, undefined)
+  #remove(slot: Slot<T>): void {
+    const { namespace = '', name = '' } = slot.object.metadata
+    const names = this.#namespaces.get(namespace)!
+    names.delete(name)
+    if (names.size === 0) this.#namespaces.delete(namespace)
+    this.#slots.delete(slot)
+    for (const index of this.#indexes.values()) index.replace(slot, slot.object, undefined)
   }
 
   /** A handler that is added during delivery has already seen the final state, so it receives none of these events. */

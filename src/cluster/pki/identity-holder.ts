@@ -114,6 +114,8 @@ export class IdentityHolder {
 
   #buildNaming(names = this.names): IdentityOptions {
     const { name, addresses, now } = this.#options
-    return { name, addresses: [...new Set([...addresses, ...names])], now: now() }
+    // A Set would intern the names of all clusters, which lengthens each major garbage collection.
+    const distinct = [...addresses, ...names].filter((one, i, all) => all.indexOf(one) === i)
+    return { name, addresses: distinct, now: now() }
   }
 }

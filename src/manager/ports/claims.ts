@@ -14,7 +14,7 @@ type PortRole = ServiceRole | `traffic-${number}`
 export const TRAFFIC_ROLES = Array.from({ length: MAX_TRAFFIC_PORTS }, (_, slot): PortRole => `traffic-${slot}`)
 const ROLES: readonly PortRole[] = ['api', 'dns', ...TRAFFIC_ROLES]
 
-const toClaimant = (role: PortRole, cluster: string): string => `${role} ${cluster}`
+type Claimant = readonly [role: PortRole, cluster: string]
 
 export class PortClaims {
   /**
@@ -25,31 +25,33 @@ export class PortClaims {
   readonly #registry: RegistryEntries
   /** The activator's last released ports, oldest first. */
   readonly #released = new Set<number>()
-  readonly #claimants = new Map<number, string>()
-  readonly #ports = new Map<string, number>()
+  readonly #claimants = new Map<number, Claimant>()
+  /** By role and cluster. V8 interns each key that is looked up, and most clusters have only one of the roles. */
+  readonly #ports = new Map<PortRole, Map<string, number>>()
 
   /** @param onApiPort called when an API server's port is claimed, and without a cluster when it is released */
   constructor(registry: RegistryEntries, onApiPort: (port: number, cluster: string | undefined) => void) {
     this.#registry = registry
-    registry.follow((key, claimant) => {
+    registry.follow((key, value) => {
       if (!key.startsWith(PREFIX)) return
       const port = Number(key.slice(PREFIX.length))
       const before = this.#claimants.get(port)
-      if (before !== undefined && this.#ports.get(before) === port) this.#ports.delete(before)
-      if (claimant === undefined && before?.startsWith('traffic-')) this.#released.add(port)
-      if (this.#released.size > MAX_REMEMBERED_RELEASES) this.#released.delete(this.#released.values().next().value!)
-      if (claimant === undefined) this.#claimants.delete(port)
-      else {
-        this.#claimants.set(port, claimant)
-        this.#ports.set(claimant, port)
+      if (before !== undefined && this.getPort(...before) === port) this.#ports.get(before[0])!.delete(before[1])
+      if (value === undefined) {
+        if (before?.[0].startsWith('traffic-')) this.#released.add(port)
+        if (this.#released.size > MAX_REMEMBERED_RELEASES) this.#released.delete(this.#released.values().next().value!)
+        this.#claimants.delete(port)
+        return onApiPort(port, undefined)
       }
-      const [role, cluster] = claimant?.split(' ') ?? []
+      const [role, cluster] = value.split(' ') as [PortRole, string]
+      this.#claimants.set(port, [role, cluster])
+      this.#ports.set(role, (this.#ports.get(role) ?? new Map<string, number>()).set(cluster, port))
       onApiPort(port, role === 'api' ? cluster : undefined)
     }, PREFIX)
   }
 
   getPort(role: PortRole, cluster: string): number | undefined {
-    return this.#ports.get(toClaimant(role, cluster))
+    return this.#ports.get(role)?.get(cluster)
   }
 
   listTrafficPorts(cluster: string): number[] {
@@ -67,20 +69,21 @@ export class PortClaims {
 
   /** Replaces the cluster's previous claim. Resolves with false if the port belongs to another cluster. */
   async claim(role: PortRole, cluster: string, port: number): Promise<boolean> {
-    const claimant = toClaimant(role, cluster)
-    if (this.#ports.get(claimant) === port) return true
+    if (this.getPort(role, cluster) === port) return true
     if (this.isPublished(port, TRAFFIC_ROLES.includes(role) ? cluster : undefined)) return false
     await this.#registry.update((read) =>
-      read(PREFIX + port) === undefined ? [...this.#listRemovals([claimant]), [PREFIX + port, claimant]] : [],
+      read(PREFIX + port) === undefined
+        ? [...this.#listRemovals([role], cluster), [PREFIX + port, `${role} ${cluster}`]]
+        : [],
     )
-    return this.#ports.get(claimant) === port
+    return this.getPort(role, cluster) === port
   }
 
   release(cluster: string): Promise<void> {
-    return this.#registry.update(() => this.#listRemovals(ROLES.map((role) => toClaimant(role, cluster))))
+    return this.#registry.update(() => this.#listRemovals(ROLES, cluster))
   }
 
-  #listRemovals(claimants: readonly string[]): (readonly [string, undefined])[] {
-    return claimants.flatMap((claimant) => this.#ports.get(claimant) ?? []).map((port) => [PREFIX + port, undefined])
+  #listRemovals(roles: readonly PortRole[], cluster: string): (readonly [string, undefined])[] {
+    return roles.flatMap((role) => this.getPort(role, cluster) ?? []).map((port) => [PREFIX + port, undefined])
   }
 }
