@@ -46,6 +46,8 @@ const MAX_GATHER_TICKS = 4
 const EAGER_COMMIT_TRANSACTIONS = 8
 /** A backend's reply can arrive while the previous one is published, and Node then delivers it without an I/O poll. */
 const EAGER_COMMIT_BUDGET_MS = 5
+/** The part of each event-loop tick in which a closing store frees its keyspaces. */
+const CLOSE_BUDGET_MS = 10
 /** The number of transactions that a keyspace adds to a commit before the next keyspace is served. */
 const TRANSACTIONS_PER_ROUND = 32
 
@@ -320,6 +322,11 @@ class DurableStore implements Store, RangeOwner {
       if (!this.#isIdle && this.suspended === undefined) await (this.#idle ??= Promise.withResolvers()).promise
     }
     await this.#backend.close()
+    const budget = new TimeBudget(CLOSE_BUDGET_MS, () => performance.now())
+    for (const range of this.#open) {
+      range.close(this.#ended!)
+      await budget.waitIfExhausted()
+    }
     this.#ranges.clear()
     this.#open.clear()
     this.#withHistory.clear()
@@ -333,7 +340,7 @@ class DurableStore implements Store, RangeOwner {
   /** Rejects all later writes with this error. */
   #end(error: StoreError): void {
     this.#ended ??= error
-    for (const range of this.#open) range.close(error)
+    for (const range of this.#open) range.seal(error)
   }
 
   get #isIdle(): boolean {

@@ -294,8 +294,13 @@ export class StoredRange implements Range {
   }
 
   /** Rejects later writes with this error. Reads still work. */
-  close(error: Error): void {
+  seal(error: Error): void {
     this.#closed = error
+  }
+
+  /** Like `seal`, and frees the decoded forms. */
+  close(error: Error): void {
+    this.seal(error)
     // The cache would keep the entries in memory.
     for (const entry of this.#entries.values()) dropDecoded(entry)
     if (this.#base !== undefined) this.#owner.rendered.forget(this.#base)

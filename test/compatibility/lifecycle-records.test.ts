@@ -85,7 +85,10 @@ test('the last valid spec and the port are read from the registry', () => {
       '{"uid":"own","spec":{"weight":3},"classDigest":"c0","authentication":{"jwt":[]}}',
     'tenantry.internal/ports//20001': 'api tenantry/a',
   }
-  const entries = { follow: (listener) => Object.entries(stored).forEach((entry) => listener(...entry)) }
+  const entries = {
+    get: (key) => stored[key],
+    follow: (listener) => Object.entries(stored).forEach((entry) => listener(...entry)),
+  }
   const specs = new ValidSpecs(entries)
   assert.deepEqual(specs.find('state', 'own').spec, { weight: 3 })
   assert.equal(specs.find('state', 'recreated'), undefined)

@@ -1,4 +1,5 @@
 /** Starts and stops the virtual clusters of a manager's shards. */
+import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import { forEachInBatches } from '../../client/batches.ts'
 import type { Informer } from '../../client/contract.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
@@ -56,8 +57,12 @@ export class ShardWorkload implements Workload {
 
   async start(shards: readonly number[]): Promise<void> {
     const { services, queue } = this.#options
+    if (shards.includes(FIRST_SHARD)) {
+      this.#options.startSingletons()
+      // Each of them has read all virtual clusters.
+      await yieldToOthers()
+    }
     const queued = enqueueExisting(queue, services, shards.flatMap((shard) => this.listClusters(shard)).map(parseOwner))
-    if (shards.includes(FIRST_SHARD)) this.#options.startSingletons()
     await Promise.all([queued, this.#options.resume((cluster) => shards.includes(getShard(cluster)))])
   }
 

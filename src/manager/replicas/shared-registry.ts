@@ -73,6 +73,10 @@ export class SharedRegistry implements RegistryEntries {
     this.#listeners.push(listener)
   }
 
+  get(key: string): string | undefined {
+    return this.#entries.get(key)
+  }
+
   write(changes: EntryChanges): Promise<void> {
     return this.update(() => changes)
   }

@@ -9,10 +9,7 @@ const DATA_FORMAT = 1
 
 /** Records the format of this release. @throws Error if the data has a newer format */
 export function claimDataFormat(entries: RegistryEntries, log: Log): void {
-  let stored = 0
-  entries.follow((key, value) => {
-    if (key === KEY) stored = Number(value)
-  }, KEY)
+  const stored = Number(entries.get(KEY) ?? 0)
   if (stored === DATA_FORMAT) return
   if (!(stored < DATA_FORMAT))
     throw new Error(

@@ -13,9 +13,11 @@ export type Update = (read: (key: string) => string | undefined) => EntryChanges
 export interface RegistryEntries {
   /**
    * Calls the listener with every entry, oldest first, and then with each change once it is durable.
-   * @param prefix the listener ignores other keys, so they may be left out. Each virtual cluster has several entries.
+   * @param prefixes the listener ignores other keys, so they may be left out. Each virtual cluster has several entries.
    */
-  follow(listener: EntryListener, prefix?: string): void
+  follow(listener: EntryListener, ...prefixes: string[]): void
+  /** Returns the last durable value that this process knows. */
+  get(key: string): string | undefined
   /** Applies all changes or none. */
   write(changes: EntryChanges): Promise<void>
   /** Like `write`, but no other write comes between the reads and the changes. */
@@ -27,7 +29,7 @@ const NOTHING = { bytes: Buffer.alloc(0) }
 /** The entries of a keyspace that only this process writes. */
 export class KeyspaceEntries implements RegistryEntries {
   #range: Range | undefined
-  readonly #followers: { readonly listener: EntryListener; readonly prefix: string }[] = []
+  readonly #followers: { readonly listener: EntryListener; readonly prefixes: string[] }[] = []
 
   /** @param range @default there are no entries until {@link attach} is called */
   constructor(range?: Range) {
@@ -36,13 +38,17 @@ export class KeyspaceEntries implements RegistryEntries {
 
   attach(range: Range): void {
     this.#range = range
-    for (const { listener, prefix } of this.#followers.splice(0)) this.follow(listener, prefix)
+    for (const { listener, prefixes } of this.#followers.splice(0)) this.follow(listener, ...prefixes)
   }
 
-  follow(listener: EntryListener, prefix = ''): void {
-    const entries = this.#range?.list(prefix).entries.toSorted((a, b) => a.revision - b.revision) ?? []
-    for (const { key, bytes } of entries) listener(key, bytes.toString())
-    this.#followers.push({ listener, prefix })
+  follow(listener: EntryListener, ...prefixes: string[]): void {
+    const entries = (prefixes.length > 0 ? prefixes : ['']).flatMap((prefix) => this.#range?.list(prefix).entries ?? [])
+    for (const { key, bytes } of entries.toSorted((a, b) => a.revision - b.revision)) listener(key, bytes.toString())
+    this.#followers.push({ listener, prefixes })
+  }
+
+  get(key: string): string | undefined {
+    return this.#range?.get(key)?.bytes.toString()
   }
 
   async update(update: Update): Promise<void> {

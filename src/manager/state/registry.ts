@@ -44,6 +44,7 @@ const DELETED_PREFIX = 'tenantry.internal/deleted//'
 const DISPLACED_PREFIX = 'tenantry.internal/displaced//'
 /** By state id: the data id, if it has ever differed. */
 const DATA_ID_PREFIX = 'tenantry.internal/data-ids//'
+const PREFIXES = [RECORD_PREFIX, TOMBSTONE_PREFIX, DELETED_PREFIX, DISPLACED_PREFIX, DATA_ID_PREFIX]
 /** Ids of deleted states are remembered, so that a VirtualCluster applied from an old manifest gets a new state. */
 const MAX_DELETED = 1000
 
@@ -85,7 +86,7 @@ export class StateRegistry {
   private constructor(options: StateRegistryOptions) {
     const { entries, onHost } = options
     this.#options = options
-    entries.follow((key, value) => this.#apply(key, value))
+    entries.follow((key, value) => this.#apply(key, value), ...PREFIXES)
     for (const [label, owners] of onHost) {
       const id = toStateId(label)
       if (this.#deleted.has(id)) this.#leftovers.set(id, owners.values().next().value)

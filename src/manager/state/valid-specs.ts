@@ -23,18 +23,13 @@ export interface ValidSpec {
 
 export class ValidSpecs {
   readonly #entries: RegistryEntries
-  readonly #texts = new Map<string, string>()
 
   constructor(entries: RegistryEntries) {
     this.#entries = entries
-    entries.follow((key, value) => {
-      if (value === undefined) this.#texts.delete(key)
-      else if (key.startsWith(PREFIX)) this.#texts.set(key, value)
-    }, PREFIX)
   }
 
   find(id: StateId, uid: ObjectUid): ValidSpec | undefined {
-    const text = this.#texts.get(PREFIX + id)
+    const text = this.#entries.get(PREFIX + id)
     const found = text === undefined ? undefined : (parseJson(text) as ValidSpec)
     return found?.uid === uid ? found : undefined
   }
@@ -45,6 +40,6 @@ export class ValidSpecs {
    */
   async write(id: StateId, valid: ValidSpec | undefined, isInDoubt = false): Promise<void> {
     const text = valid && JSON.stringify(valid)
-    if (isInDoubt || text !== this.#texts.get(PREFIX + id)) await this.#entries.write([[PREFIX + id, text]])
+    if (isInDoubt || text !== this.#entries.get(PREFIX + id)) await this.#entries.write([[PREFIX + id, text]])
   }
 }

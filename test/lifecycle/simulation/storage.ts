@@ -46,6 +46,7 @@ export function createRegistry(process: Process): RegistryEntries & { refresh():
     refresh,
     update,
     write: (written) => update(() => written),
+    get: (key) => entries.get(key),
     follow(listener) {
       for (const [key, value] of entries) listener(key, value)
       listeners.push(listener)
