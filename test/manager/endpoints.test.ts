@@ -43,3 +43,18 @@ test("a manager removes an earlier manager's address from the endpoints of a pau
   await using _ = await host.manager('data', { ...addressed, advertised: ['10.244.0.6'], pod })
   assert.deepEqual(await listEndpoints(host), [])
 })
+
+test('a manager removes its earlier address of an IP family that it no longer advertises', async () => {
+  await using host = await ManagedHost.start()
+  {
+    await using _ = await host.manager('data', { ...addressed, advertised: [MANAGER_IP, 'fd00::5'] })
+    await host.create('team')
+    await host.phase('team', 'Running')
+  }
+  assert.deepEqual(await listEndpoints(host), [MANAGER_IP, 'fd00::5'])
+  for (const advertised of [[MANAGER_IP], []]) {
+    await using manager = await host.manager('data', { ...addressed, advertised })
+    await openTenant(host, manager, 'team')
+    assert.deepEqual(await listEndpoints(host), advertised)
+  }
+})

@@ -91,7 +91,7 @@ export function resumeDeletions(
     .flatMap((tombstone) => runIfHeld(tombstone.of, (signal) => resume(tombstone, signal)) ?? [])
 }
 
-/** Removes an earlier manager's address from the endpoints of this manager's paused and failed virtual clusters. */
+/** Removes an earlier manager's address from the endpoints of this manager's clusters, unless a reconciliation replaces it. */
 export function clearStaleEndpoints(
   { virtualClusters }: StartupContext,
   services: ControlPlaneServices,
@@ -99,10 +99,12 @@ export function clearStaleEndpoints(
   stopping: AbortSignal,
   isHeld: (cluster: string) => boolean,
 ): Promise<void> {
-  return services.clearStaleEndpoints(({ namespace, name }) => {
+  return services.clearStaleEndpoints(({ namespace, name }, hasAddress) => {
     if (!isHeld(`${namespace}/${name}`)) return false
     const object = virtualClusters.get(namespace, name)
-    return object?.metadata.annotations?.[MANAGER_ANNOTATION] === leaseNamespace && !acceptsRequests(object)
+    return (
+      object?.metadata.annotations?.[MANAGER_ANNOTATION] === leaseNamespace && !(hasAddress && acceptsRequests(object))
+    )
   }, stopping)
 }
 

@@ -291,16 +291,17 @@ export class ControlPlaneServices {
 
   /**
    * Empties the EndpointSlices in which an earlier manager left its address and which no DNS pod maintains. Never rejects.
-   * @param isStopped selects the virtual clusters whose slices this manager will not rewrite
+   * @param selects gets whether this manager has an address of the slice's IP family, without which it never rewrites it
    */
-  clearStaleEndpoints(isStopped: (owner: Owner) => boolean, signal: AbortSignal): Promise<void> {
+  clearStaleEndpoints(selects: (owner: Owner, hasAddress: boolean) => boolean, signal: AbortSignal): Promise<void> {
     const { installation } = this.#options
     return this.#clearSlices(signal, (slice, address) => {
       const isMaintained =
         installation !== undefined && slice.metadata.annotations?.[INSTALLATION_ANNOTATION] === installation
       if (isMaintained || this.#addresses.includes(address)) return false
       const owner = findOwner(slice)
-      return owner !== undefined && isStopped(owner)
+      const hasAddress = this.#addresses.some((own) => isIP(own) === isIP(address))
+      return owner !== undefined && selects(owner, hasAddress)
     })
   }
 
