@@ -83,7 +83,7 @@ export function budgetMetrics(registry: Registry, getBudget: () => MemoryBudget)
   )
   register(
     'tenantry_store_limit_bytes',
-    'Data that a virtual cluster may store. A change shows once the cluster runs.',
+    'Data that a virtual cluster may store. A change shows once the cluster runs, and a stopped cluster may have no series.',
     'limitBytes',
   )
   registry.gauge(

@@ -7,7 +7,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { eventually } from '../support/eventually.ts'
 import { ManagerProcess } from '../support/manager-process.ts'
-import { at, type ManagedHost } from '../support/managers.ts'
+import { at, ManagedHost } from '../support/managers.ts'
 
 const { secrets, namespaces, virtualclusters, virtualclusterclasses } = resources
 const merge = (body: object) => ({ type: 'merge', body }) as const
@@ -182,4 +182,17 @@ test('a namespace-scoped manager writes to its namespace, and reports another on
   await host.client.patch(virtualclusters, 'a', merge({ spec: { kubeconfigSecrets: null } }), at)
   await waitForReason(host, 'a', undefined)
   assert.equal(await ignoreNotFound(host.client.get(secrets, 'y', at)), undefined)
+})
+
+test('the metric of access failures omits a taken name while the cluster is paused', async () => {
+  await using host = await ManagedHost.start()
+  await using running = await host.manager('data')
+  const isFailing = () => running.runtime.registry.render().includes('reason="NameTaken"')
+  await host.client.create(secrets, { metadata: { name: 'taken' } }, at)
+  await host.create('team', { spec: { kubeconfigSecrets: [{ name: 'taken' }] } })
+  await eventually('the failure is reported', isFailing)
+  for (const paused of [true, false]) {
+    await host.client.patch(virtualclusters, 'team', merge({ spec: { paused } }), at)
+    await eventually(`the series follows paused=${paused}`, () => isFailing() !== paused)
+  }
 })

@@ -54,7 +54,7 @@ export class InstallationMonitor {
     registry.addListedGauge(
       {
         name: 'tenantry_virtual_cluster_access_failing',
-        help: '1 if the condition Exposed or KubeconfigsWritten of a virtual cluster reports a failure. One replica reports all clusters.',
+        help: '1 if the condition Exposed or KubeconfigsWritten of a virtual cluster reports a failure; during a pause, only NotRenewed counts. One replica reports all clusters.',
         labels: ['virtual_cluster', 'condition', 'reason'],
       },
       () => this.#listSeries(listAccessFailures),
@@ -113,8 +113,10 @@ function listStatusLabels(object: VirtualCluster): string[] {
 }
 
 function listAccessFailures(object: VirtualCluster): string[][] {
+  // A pause leaves only the renewal of tokens running, so no repair could end another failure.
+  const isPaused = object.status?.phase === 'Paused'
   return (object.status?.conditions ?? [])
     .filter(({ type, status }) => (type === 'Exposed' || type === 'KubeconfigsWritten') && status === 'False')
-    .filter(({ reason }) => reason !== 'NamesOnly' && reason !== 'Importing')
+    .filter(({ reason }) => (isPaused ? reason === 'NotRenewed' : reason !== 'NamesOnly' && reason !== 'Importing'))
     .map(({ type, reason }) => [keyOf(object), type, reason])
 }
