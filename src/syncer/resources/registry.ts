@@ -10,7 +10,7 @@ import type {
   Service,
 } from '../../machinery/types/generated/kinds.ts'
 import type { Descriptor } from '../types.ts'
-import { withGenerationCheck } from '../translate/generation.ts'
+import { withGenerationCheck } from './generation-check.ts'
 import { podDisruptionBudgets } from './disruption-budget.ts'
 import { claims } from './storage/claim.ts'
 import { configMaps, secrets } from './config-map-secret.ts'
@@ -24,6 +24,7 @@ import { grpcRoutes, httpRoutes, tcpRoutes, tlsRoutes } from './gateway/routes.t
 import { ingresses } from './ingress.ts'
 import { networkPolicies } from './network-policy.ts'
 import { pods } from './pod/pod.ts'
+import { hasUnobservedChange } from './pod/status.ts'
 import { services } from './service/service.ts'
 import { serviceAccounts } from './service-account.ts'
 import { snapshots } from './storage/snapshot.ts'
@@ -33,7 +34,7 @@ import type { HostRules } from '../policy/host-rules.ts'
 import { withPatches } from './patched.ts'
 
 export const descriptors = {
-  Pod: pods,
+  Pod: withGenerationCheck(pods, hasUnobservedChange),
   Service: services,
   ConfigMap: configMaps,
   Secret: secrets,

@@ -35,3 +35,27 @@ test("a custom resource reports the tenant's generation at any depth", () => {
 test('a custom resource is not reported as observed while the host lacks its newest change', () => {
   assert.deepEqual(statusOf(badge(8, 'green'), { observedGeneration: 2 }), { observedGeneration: 7 })
 })
+
+const container = { name: 'c', image: 'web:1', resources: { requests: { cpu: '2m' } } }
+const POD_CHANGES = {
+  'a resize': { containers: [{ ...container, resources: { requests: { cpu: '1m' } } }] },
+  'a new image': { containers: [{ ...container, image: 'web:2' }] },
+  'an ephemeral container': { ephemeralContainers: [{ name: 'debug', image: 'sh' }] },
+}
+
+for (const [what, change] of Object.entries(POD_CHANGES))
+  test(`a pod reports ${what} as observed only once the host pod has it`, () => {
+    const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 }
+    const before = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [container] } }
+    const after = { ...before, metadata: { ...metadata, generation: 2 }, spec: { ...before.spec, ...change } }
+    const old = translateToHost(view, 'Pod', before).object!
+    const readObserved = (host: KubeObject, status: object): number => {
+      const running = { phase: 'Running', observedGeneration: 5 }
+      const observed = { ...host, metadata: { ...host.metadata, generation: 5 }, status: running }
+      return kindsOf(view.rules).of('Pod').toTenant!({ ...after, status }, observed, view).status.observedGeneration
+    }
+    for (const status of [{}, { observedGeneration: 1 }]) {
+      assert.equal(readObserved(old, status), 1)
+      assert.equal(readObserved(translateToHost(view, 'Pod', after, old).object!, status), 2)
+    }
+  })

@@ -10,7 +10,7 @@ export function toTenantPodStatus(pod: Pod, host: Pod): PodStatus {
   if (pod.status?.qosClass !== undefined) status.qosClass = pod.status.qosClass
   if (status.observedGeneration !== undefined) {
     const caughtUp = status.observedGeneration === host.metadata.generation
-    status.observedGeneration = caughtUp ? generation : (pod.status?.observedGeneration ?? generation)
+    status.observedGeneration = caughtUp ? generation : (pod.status?.observedGeneration ?? 1)
   }
   if (status.nominatedNodeName === '') delete status.nominatedNodeName
   for (const [field, list] of CONTAINER_STATUS_FIELDS) {
@@ -36,6 +36,11 @@ export function toTenantPodStatus(pod: Pod, host: Pod): PodStatus {
   )
   if (conditions.length > 0 || status.conditions !== undefined) status.conditions = conditions
   return status
+}
+
+/** Whether the spec has changed since the generation that the status reports. A deletion also raises the generation. */
+export function hasUnobservedChange({ metadata: { generation = 1, deletionTimestamp }, status }: Pod): boolean {
+  return generation - Number(deletionTimestamp !== undefined) > (status?.observedGeneration ?? 1)
 }
 
 export const CONTAINER_STATUS_FIELDS = [
