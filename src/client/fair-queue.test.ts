@@ -63,6 +63,16 @@ test('FairQueue serves flows by weight, and the keys of a flow in FIFO order', a
   assert.deepEqual(await drain(queue), ['a:0', 'b:0', 'b:1', 'c:0', 'a:1', 'b:2', 'b:3', 'a:2', 'a:3'])
 })
 
+test('FairQueue.addFirst overtakes only the keys of its own flow, even if a worker has the key', async () => {
+  const queue = createFairQueue<number>({ clock: new ManualClock() })
+  queue.add('b', 'first', 0)
+  const working = await taken(queue)
+  for (const flow of ['a', 'b']) for (let i = 0; i < 2; i++) queue.add(flow, `${i}`, i)
+  queue.addFirst('b', 'first', 0)
+  working!.done()
+  assert.deepEqual(await drain(queue), ['a:0', 'b:first', 'a:1', 'b:0', 'b:1'])
+})
+
 test('FairQueue does not let a busy flow delay a quiet one by more than one round', async () => {
   const queue = createFairQueue<number>({ clock: new ManualClock() })
   for (let i = 0; i < 10_000; i++) queue.add('greedy', `${i}`, i)

@@ -26,6 +26,7 @@ interface Key<K> extends RoundsKey<Key<K>> {
   state: 'idle' | 'delayed' | 'waiting'
   /** Whether the key was queued with low priority, by `addOld`. */
   old: boolean
+  isFirst: boolean
   working: boolean
   failures: number
   /** When the key became or becomes due. */
@@ -100,13 +101,17 @@ class DeficitQueue<K> implements FairQueue<K> {
     this.#old = new DeficitRoundRobin(1, Math.max(1, Math.floor(maxConcurrency / 2)), weightOf)
   }
 
-  add(flow: string, name: string, item: K): void {
+  add(flow: string, name: string, item: K, isFirst = false): void {
     if (this.#closed) return
     const key = this.#key(flow, name, item)
     if (key.state === 'waiting') return this.#promote(key)
     if (key.state === 'delayed') this.#removeDelayed(key)
-    this.#wait(key, false)
+    this.#wait(key, false, isFirst)
     this.#serve()
+  }
+
+  addFirst(flow: string, name: string, item: K): void {
+    this.add(flow, name, item, true)
   }
 
   addOld(flow: string, name: string, item: K): void {
@@ -248,6 +253,7 @@ class DeficitQueue<K> implements FairQueue<K> {
         item,
         state: 'idle',
         old: false,
+        isFirst: false,
         rank: undefined,
         working: false,
         failures: 0,
@@ -267,9 +273,10 @@ class DeficitQueue<K> implements FairQueue<K> {
   }
 
   /** Makes a key due now. If a worker has it, it is not handed out before `done`. */
-  #wait(key: Key<K>, old: boolean): void {
+  #wait(key: Key<K>, old: boolean, isFirst = false): void {
     enter(key, 'waiting')
     key.old = old
+    key.isFirst = isFirst
     key.due = this.#now()
     this.#waiting++
     if (!key.working) this.#roundsOf(key).enter(key)

@@ -13,6 +13,8 @@
 export interface FairQueue<K> {
   /** Adds a key that is due now. */
   add(flow: string, key: string, item: K): void
+  /** Adds a key ahead of the other keys of its flow, unless it is due already. Other flows keep their shares. */
+  addFirst(flow: string, key: string, item: K): void
   /**
    * Adds a key with low priority, for an existing object that only needs a resync, as after a start. `add` promotes it.
    */

@@ -24,6 +24,8 @@ export interface RoundsKey<K> {
   readonly flow: RoundsFlow<K>
   /** The rank of the scheduler in which the key is ready, or undefined. */
   rank: number | undefined
+  /** Whether the key enters at the head of its flow. */
+  readonly isFirst: boolean
 }
 
 export class DeficitRoundRobin<K extends RoundsKey<K>> {
@@ -44,7 +46,8 @@ export class DeficitRoundRobin<K extends RoundsKey<K>> {
   enter(key: K): void {
     const line = (key.flow.lines[this.#rank] ??= { keys: [], head: 0, size: 0, deficit: 0, active: false })
     key.rank = this.#rank
-    line.keys.push(key)
+    if (key.isFirst) line.keys.splice(line.head, 0, key)
+    else line.keys.push(key)
     line.size++
     this.activate(key.flow)
   }
