@@ -64,6 +64,12 @@ export function isUnavailable(error: unknown): boolean {
   return error instanceof ConnectionError || (error instanceof StatusError && [429, 502, 503, 504].includes(error.code))
 }
 
+/** Whether a create failed because the namespace is being deleted. */
+export function isTerminating(error: unknown): boolean {
+  if (!(error instanceof StatusError)) return false
+  return error.status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true
+}
+
 /** Returns the result of the request, or undefined if the object or its namespace does not exist. */
 export async function ignoreNotFound<T>(call: Promise<T>): Promise<T | undefined> {
   try {

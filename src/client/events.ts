@@ -1,4 +1,5 @@
 /** Records Kubernetes Events. The controllers, the manager and the syncer all write their Events through this recorder. */
+import { isTerminating } from './errors.ts'
 import { hash } from 'node:crypto'
 import { timestamp } from '../machinery/codec/times.ts'
 import { randomSuffix } from '../machinery/names.ts'
@@ -145,6 +146,7 @@ class Recorder implements EventRecorder {
     try {
       await this.#client.create(resources.events, event, where)
     } catch (error) {
+      if (isTerminating(error)) return
       if (!isReason(error, 'AlreadyExists')) throw error
       if (!renew) return
       const { count = 1 } = await this.#client.get(resources.events, name, where)

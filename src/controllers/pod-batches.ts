@@ -1,4 +1,5 @@
 /** Creates and deletes the pods of a workload in batches. */
+import { isTerminating } from '../client/errors.ts'
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
@@ -7,7 +8,7 @@ import type { BatchResult } from './batches.ts'
 import { forEachLimited, slowStart } from './batches.ts'
 import type { Expectations } from './expectations.ts'
 import type { Pod } from './objects.ts'
-import { isTerminating, messageOf } from './errors.ts'
+import { messageOf } from './errors.ts'
 import type { EventRecorder } from './recorder.ts'
 
 export interface PodOwner {

@@ -1,4 +1,5 @@
 /** Every namespace has a ServiceAccount `default`. */
+import { isTerminating } from '../client/errors.ts'
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
@@ -41,8 +42,6 @@ export async function createUnlessTerminating(create: () => Promise<unknown>): P
   try {
     await create()
   } catch (error) {
-    if (isReason(error, 'AlreadyExists') || isReason(error, 'NotFound')) return
-    const causes = isReason(error, 'Forbidden') ? (error.status.details?.causes ?? []) : []
-    if (!causes.some(({ reason }) => reason === 'NamespaceTerminating')) throw error
+    if (!isReason(error, 'AlreadyExists') && !isReason(error, 'NotFound') && !isTerminating(error)) throw error
   }
 }

@@ -1,4 +1,5 @@
 /** The scheduler: assigns pods to nodes. */
+import { isTerminating } from '../../client/errors.ts'
 import { runsOnOwnNodes } from '../../apiserver/mixed-nodes.ts'
 import { exemptIf } from '../../client/actors.ts'
 import type { Informer } from '../../client/contract.ts'
@@ -9,7 +10,6 @@ import type { Controller, ControllerContext, ControllerFactory } from '../contra
 import { keyOf, sameValue, splitKey, sameLabels } from '../meta.ts'
 import type { Node, Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
-import { isTerminating } from '../errors.ts'
 import { claimsOf } from '../protection/uses.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import type { Budget } from '../disruption/budget.ts'

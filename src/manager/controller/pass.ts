@@ -1,6 +1,7 @@
 /** One reconciliation: observes, plans, converges and writes the status, until the plan names the state that was reached. */
+import { isTerminating } from '../../client/errors.ts'
 import { formatDocsLink } from '../../build/links.ts'
-import { isTerminating, messageOf } from '../../controllers/errors.ts'
+import { messageOf } from '../../controllers/errors.ts'
 import { isReason } from '../../machinery/status.ts'
 import { isStoreFull } from '../../store/error.ts'
 import { ACCEPT_VERSION_ANNOTATION, isVersionAccepted } from '../api/kubernetes.ts'

@@ -1,4 +1,5 @@
 /** Takes work from the queues within a time budget, and retries and tracks the work that fails. */
+import { isTerminating } from '../../client/errors.ts'
 import { TimeBudget } from '../../store/time-budget.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { Session } from '../tenant/session.ts'
@@ -107,9 +108,10 @@ export class Workers {
       }
       queue.forget(flow, key)
     } catch (error) {
-      if (!session.stopped) {
-        // A conflict means only that the host cache was behind.
-        if (tracked === undefined || !isReason(error, 'Conflict'))
+      if (isObsolete(direction, item, error)) queue.forget(flow, key)
+      else if (!session.stopped) {
+        // A conflict means only that the host cache was behind. A host namespace that is being deleted is created again.
+        if (tracked === undefined || !(isReason(error, 'Conflict') || isTerminating(error)))
           this.#options.onError?.(`sync ${direction} of ${key} failed`, {
             tenant: flow,
             error: error instanceof Error ? error.message : String(error),
@@ -124,4 +126,9 @@ export class Workers {
     }
     return true
   }
+}
+
+/** Whether the work wrote to the tenant about an object that is being deleted with its namespace, so that no retry can succeed. */
+function isObsolete(direction: Direction, { what }: Work, error: unknown): boolean {
+  return direction !== 'down' && (what === 'object' || what === 'event') && isTerminating(error)
 }

@@ -98,7 +98,7 @@ async function createBinding(session: Session, pod: Pod, node: string, dryRun: b
     const query = { namespace, name, subresource: 'binding', actor, dryRun }
     await session.tenant.client.create(resources.pods, binding, query)
   } catch (error) {
-    // The pod is bound already, and the cache was stale. A webhook may give its denial the same reason.
-    if (!isReason(error, 'Conflict') || isRejection(error)) throw error
+    // The pod is bound already or deleted, and the cache was stale. A webhook may give its denial the same reason.
+    if (!(isReason(error, 'Conflict') || isReason(error, 'NotFound')) || isRejection(error)) throw error
   }
 }
