@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { resources, type KubeObject } from '../../src/index.ts'
-import { at, startChain, type Chain } from '../support/chain.ts'
+import { at, podOf, startChain, type Chain } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 
 for (const mode of ['namespaces', 'single'] as const) {
@@ -33,6 +33,29 @@ for (const mode of ['namespaces', 'single'] as const) {
       const path = '/apis/authentication.k8s.io/v1/tokenreviews'
       return (JSON.parse(await chain.tenant.client.raw('POST', path, JSON.stringify(body))) as KubeObject)['status']
     }
+
+    test('the first token that a pod can mount names its node, and the short wait for it gives no warning', async () => {
+      const { client } = chain.tenant
+      await client.create(resources.serviceaccounts, { metadata: { name: 'agent' } }, at)
+      const spec = { serviceAccountName: 'agent', schedulingGates: [{ name: 'example.com/wait' }] }
+      await client.create(resources.pods, podOf('gated', spec), at)
+      await chain.run('later')
+      assert.equal(await tokenAt('gated', 'token'), undefined)
+      await client.patch(resources.pods, 'gated', { type: 'merge', body: { spec: { schedulingGates: null } } }, at)
+      const pod = await chain.pod('gated', 'runs', ({ status }) => status.phase === 'Running')
+      assert.equal(claimsOf((await tokenAt('gated', 'token'))!.token)['kubernetes.io'].node.name, pod['spec'].nodeName)
+
+      const { name, uid } = (await chain.getHostObject(resources.pods, 'gated')).metadata
+      const involvedObject = { apiVersion: 'v1', kind: 'Pod', name, uid, ...chain.hostAt }
+      const { secret } = (await tokenAt('gated', 'token'))!
+      for (const count of [3, 4]) {
+        const message = `MountVolume.SetUp failed for volume "v${count}" : secret "${secret.metadata.name}" not found`
+        const event = { metadata: { name: `${name}.${count}` }, involvedObject, reason: 'FailedMount', message, count }
+        await chain.host.client.create(resources.events, event, chain.hostAt)
+      }
+      await eventually('a longer wait is reported', async () => (await chain.events('gated')).join().includes('"v4"'))
+      assert.equal((await chain.events('gated')).filter((text) => text.startsWith('FailedMount')).length, 1)
+    })
 
     test('several tokens in one volume are issued as requested, bound to the pod and its node, and expire with the pod', async () => {
       const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'builder' } }

@@ -18,7 +18,7 @@ interface PatchTarget {
   readonly kind: SyncedKind
   readonly object: KubeObject
   /** The version that the patch was computed from, which decides on the actor. */
-  readonly host: KubeObject | undefined
+  readonly host: KubeObject
 }
 
 export class ToTenantReconciler {
@@ -40,14 +40,8 @@ export class ToTenantReconciler {
     const intercepted = hooks.interceptStatusSync?.(session, namespace, name, object, host)
     if (intercepted !== undefined) return intercepted
     if (object === undefined) return host === undefined ? undefined : 'down'
+    if (host === undefined) return 'down'
     const target = { session, kind, object, host }
-    if (host === undefined) {
-      const lost = this.#host.isCacheAuthoritative(kind)
-        ? session.kinds.of(kind).buildLostStatus?.(object, session)
-        : undefined
-      if (lost !== undefined) await this.#patch(target, 'merge', { status: lost }, 'status')
-      return 'down'
-    }
     if (identityOf(host)!.uid !== object.metadata.uid) return 'down'
     if (hooks.mustRemove?.(session, object, host) === true) return 'down'
     if (hooks.onHostDeleting !== undefined && isDeleting(host) && !isDeleting(object))
@@ -105,7 +99,9 @@ export class ToTenantReconciler {
 
   /** Copies a host Event to the tenant that owns the involved object. */
   async syncEvent(session: Session, event: KubeObject, host: KubeObject, kind: SyncedKind): Promise<void> {
-    const before = this.#hooksOf(kind).beforeEventCopy?.(session, event, host)
+    const hooks = this.#hooksOf(kind)
+    if (hooks.isExpectedEvent?.(event) === true) return
+    const before = hooks.beforeEventCopy?.(session, event, host)
     if (before !== undefined) await before
     const identity = identityOf(host)!
     const object = session.get(kind, identity.namespace, identity.name)

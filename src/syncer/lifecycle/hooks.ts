@@ -75,6 +75,8 @@ export interface ToTenantHooks<T extends KubeObject = KubeObject> {
   getActor?(object: T, host: T | undefined, subresource: string | undefined): Actor
   /** Applies `TenantUpdate.volume`. */
   applyVolume?(session: Session, volume: KubeObject): Promise<void>
+  /** Whether a host Event describes a normal step of the sync, and so is not copied. */
+  isExpectedEvent?(event: KubeObject): boolean
   /** Called before a host Event about `host` is copied to the tenant. */
   beforeEventCopy?(session: Session, event: KubeObject, host: T): Promise<void> | undefined
 }

@@ -31,6 +31,15 @@ test('Queues holds a key once per direction, however often it is added', () => {
   queues.close()
 })
 
+test("Queues serves a pod's own token before the tenant's waiting pods", async () => {
+  const queues = new Queues(() => createFairQueue())
+  const one = session()
+  queues.addObject('down', one, 'Pod', 'n', 'waiting')
+  queues.addToken(one, { namespace: 'n', account: 'a', audience: undefined, pod: { name: 'bound', uid: 'u' } })
+  assert.equal((await queues.of('down').take())!.item.what, 'token')
+  queues.close()
+})
+
 test('Queues uses the same key for delayed and immediate work', async () => {
   const queues = new Queues(() => createFairQueue())
   const one = session()

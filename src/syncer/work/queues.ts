@@ -100,6 +100,8 @@ export class Queues {
   #add(queue: FairQueue<Work>, uid: string, key: string, work: Work): void {
     if (queue === this.#queues.down) this.#onQueued?.(key, work)
     if (this.#isLowPriority) queue.addOld(uid, key, work)
+    // A pod's own token is due only once its kubelet waits for it, so it overtakes the pods that are not on the host yet.
+    else if (work.what === 'token' && work.use.pod !== undefined) queue.addFirst(uid, key, work)
     else queue.add(uid, key, work)
   }
 

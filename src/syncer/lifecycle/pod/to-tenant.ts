@@ -3,7 +3,8 @@ import { exemptIf, SCHEDULER_ACTOR, toNodeActor } from '../../../client/actors.t
 import { isMirroredNode } from '../../../apiserver/mixed-nodes.ts'
 import { resources } from '../../../client/resources.ts'
 import { isRecoveringStatus } from '../../../controllers/restored-pods.ts'
-import type { Pod } from '../../../machinery/types/generated/kinds.ts'
+import { isEarlyTokenMount } from '../../resources/projected/token-use.ts'
+import type { Event, Pod } from '../../../machinery/types/generated/kinds.ts'
 import type { NodeWriter } from '../node-writer.ts'
 import { identityOf } from '../../identity.ts'
 import { checkScaleUp } from '../../resources/pod/affinity.ts'
@@ -62,6 +63,8 @@ export function createToTenantHooks(
       if (node === undefined) await nodes.sync(session, nodeName, true)
       return bindings.bind(session, pod, hostPod, nodeName)
     },
+
+    isExpectedEvent: (event) => isEarlyTokenMount(event as Event),
 
     beforeEventCopy(session, event, hostPod) {
       if (event['reason'] !== 'FailedScheduling') return undefined

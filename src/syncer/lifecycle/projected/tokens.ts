@@ -32,10 +32,7 @@ const USE_ANNOTATION = 'tenantry.dev/token'
 /** Expiry time of the token that expires first. */
 const EXPIRES_ANNOTATION = 'tenantry.dev/token-expires'
 const ISSUED_ANNOTATION = 'tenantry.dev/token-issued'
-/**
- * The node that the tokens name. Tokens are issued before the pod is scheduled, so that it never waits for them, and
- * again afterwards.
- */
+/** The node that the tokens name. */
 const NODE_ANNOTATION = 'tenantry.dev/token-node'
 /** A token is renewed after this time at the latest. */
 const MAX_RENEWAL_INTERVAL_MS = 24 * 60 * 60_000
@@ -105,6 +102,8 @@ export class Tokens {
     }
     const pod = use.pod && session.get('Pod', use.namespace, use.pod.name)
     const node = (pod?.['spec'].nodeName as string | undefined) ?? ''
+    // The kubelet would mount a token that names no node, and keep it until its next refresh of the volume.
+    if (existing === undefined && use.pod !== undefined && node === '') return
     if (
       existing !== undefined &&
       !this.#isStale(existing) &&

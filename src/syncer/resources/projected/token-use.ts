@@ -7,8 +7,11 @@
  */
 import { hash } from 'node:crypto'
 import { parseJson } from '../../../machinery/codec/json.ts'
-import type { Pod } from '../../../machinery/types/generated/kinds.ts'
+import type { Event, Pod } from '../../../machinery/types/generated/kinds.ts'
 
+const SECRET_PREFIX = 'tenantry-token-'
+/** The kubelet's third attempt to mount a volume comes 1.5 s after its first. */
+const EARLY_MOUNT_ATTEMPTS = 3
 /** Key of the first token in a Secret. Most Secrets hold only one. */
 const FIRST_TOKEN_KEY = 'token'
 /** The ServiceAccount of pods that name none. */
@@ -41,7 +44,16 @@ interface Source {
 /** The host Secret's name; unique by hash, so no tenant object can have it. */
 export function tokenSecretName(cluster: string, { namespace, account, audience, pod }: TokenUse): string {
   const of = pod === undefined ? [cluster, namespace, account, audience ?? ''] : [cluster, 'pod', pod.uid]
-  return `tenantry-token-${hash('sha256', JSON.stringify(of)).slice(0, 24)}`
+  return `${SECRET_PREFIX}${hash('sha256', JSON.stringify(of)).slice(0, 24)}`
+}
+
+/** Whether a host Event says only that the kubelet looked for a token just before the syncer issued it. */
+export function isEarlyTokenMount({
+  reason,
+  message = '',
+  count = 1,
+}: Pick<Event, 'reason' | 'message' | 'count'>): boolean {
+  return reason === 'FailedMount' && count <= EARLY_MOUNT_ATTEMPTS && message.includes(` : secret "${SECRET_PREFIX}`)
 }
 
 /** Returns the Secret and the key that hold the token for a volume source. */
