@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { Agent, request as sendRequest } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { formatKubeconfig, parseKubeconfig } from '../../src/client/kubeconfig.ts'
+import { eventually } from './eventually.ts'
 
 /** A response that replaces the server's. With `after`, the server received the request and its response is lost. */
 export interface InjectedFault {
@@ -20,7 +21,7 @@ export class Gateway implements AsyncDisposable {
   readonly #server: Server
   readonly requests: string[] = []
   /** Paths and queries of the watches that are open now. */
-  readonly watches = new Set<{ readonly url: string; end(): void }>()
+  readonly watches = new Set<{ readonly url: string; readonly events: IncomingMessage; end(): void }>()
   /** Called for each request: `POST /api/v1/namespaces`. */
   fault: (request: string) => InjectedFault | undefined = () => undefined
   /** Called for each request, which continues when the promise resolves. This simulates slow admission. */
@@ -73,7 +74,7 @@ export class Gateway implements AsyncDisposable {
       return fail(mishap)
     }
     response.writeHead(result.statusCode!, result.headers)
-    const watch = { url: url!, end: () => void response.destroy() }
+    const watch = { url: url!, events: result, end: () => void response.destroy() }
     const watches = /[?&]watch=/.test(url!)
     if (watches) this.watches.add(watch)
     // The delay is the same for all events of a watch, so they stay in order.
@@ -90,6 +91,14 @@ export class Gateway implements AsyncDisposable {
       result.on('data', (piece: Buffer) => {
         if (piece.includes('"type":"MODIFIED"')) response.end(() => response.destroy())
       })
+  }
+
+  /** Holds back the events of the open watches of a resource. Returns the function that delivers them. */
+  async pauseWatches(resource: string): Promise<() => void> {
+    const list = () => [...this.watches].filter(({ url }) => url.includes(`/${resource}?`))
+    const paused = await eventually(`${resource} are watched`, () => list().length > 0 && list())
+    for (const { events } of paused) events.pause()
+    return () => paused.forEach(({ events }) => events.resume())
   }
 
   /** Closes all open watches. */

@@ -274,8 +274,8 @@ class Binder implements Controller {
     if (this.#shared && isView(volume)) return
     const { claimRef, persistentVolumeReclaimPolicy: policy } = volume.spec
     if ((claimRef?.uid ?? '') === '') return this.#writeVolume(volume, 'Available')
-    const claim = this.#claims.get(claimRef!.namespace!, claimRef!.name!)
-    if (claim === undefined || claim.metadata.uid !== claimRef!.uid) return this.#release(volume)
+    const claim = await this.#findClaim(volume)
+    if (claim === undefined) return this.#release(volume)
     const { volumeName = '' } = claim.spec
     if (volumeName === volume.metadata.name) return this.#writeVolume(volume, 'Bound')
     if (volumeName === '') return this.#reconcileClaim(keyOf(claim))
@@ -290,6 +290,18 @@ class Binder implements Controller {
       // A volume that was pre-bound to the claim stays reserved for it.
       spec: chosen === undefined ? { ...spec, claimRef: meant } : spec,
     })
+  }
+
+  /** A released volume may be deleted with its data, so the API server confirms a claim's absence from the cache. */
+  async #findClaim({ spec, status }: Volume): Promise<Claim | undefined> {
+    const { namespace = '', name = '', uid } = spec.claimRef!
+    let claim = this.#claims.get(namespace, name)
+    const isReleased = status?.phase === 'Released' || status?.phase === 'Failed'
+    if (claim?.metadata.uid !== uid && !isReleased && namespace !== '' && name !== '')
+      claim = await ignoreNotFound(
+        this.#context.client.get<Claim>(resources.persistentvolumeclaims, name, { namespace }),
+      )
+    return claim?.metadata.uid === uid ? claim : undefined
   }
 
   /** Its claim is gone. The provisioner deletes the volume if the reclaim policy requires that. */

@@ -134,7 +134,7 @@ export class ToHostReconciler {
     if (hooks.beforeTranslate !== undefined) await hooks.beforeTranslate(session)
     const translation = this.#translate(target)
     const { object: desired } = translation
-    if (translation.absent === true) await reportLost(session, kind, object)
+    if (translation.absent === true && this.#host.isCacheAuthoritative(kind)) await reportLost(session, kind, object)
     if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)
     const missing = this.#host.whyUnavailable(kind, session.tenant.uid)
     if (missing !== undefined) return { reason: 'NotSynced', message: missing }

@@ -29,7 +29,7 @@ import { ServiceRequests } from './service/requests.ts'
 import { ServiceWriter } from './service/writer.ts'
 import { SharedServices } from './shared-services/shared-services.ts'
 import { Retention } from './storage/retention.ts'
-import { applyMirroredVolume } from './storage/volumes.ts'
+import { applyMirroredVolume, isVolumeCacheBehind } from './storage/volumes.ts'
 
 const NO_HOOKS: LifecycleHooks = {}
 
@@ -91,6 +91,8 @@ export class Lifecycle {
       PodDisruptionBudget: selectsPods,
       PersistentVolumeClaim: {
         ...storesData('PersistentVolumeClaim'),
+        aroundCreate: async (target, create) =>
+          (await isVolumeCacheBehind(target.session, target.object)) ? undefined : create(target),
         // A fork or a restore unbinds claims, which then look like new ones.
         getActor: (claim) =>
           exemptIf(

@@ -1,5 +1,7 @@
 /** The tenant hooks of claims and snapshots. Mirrored volumes and snapshot contents are created and deleted with them. */
 import type { InformerEvent } from '../../client/contract.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type { PersistentVolume } from '../../machinery/types/generated/kinds.ts'
 import { isMirrored } from '../resources/classes.ts'
 import { contentName, getDefaultVolumeName } from '../resources/storage/mirrored-volume.ts'
 import { getBoundVolumeName } from '../resources/storage/objects.ts'
@@ -10,7 +12,13 @@ import type { TenantHooks } from './hooks.ts'
 export const claimHooks: TenantHooks = {
   watch: (session, events) => [
     session.informers.PersistentVolumeClaim.onEvent((event) => handleClaimEvent(session, event, events)),
-    session.volumes.onEvent((event) => handleVolumeEvent(event, events)),
+    session.volumes.onEvent((event) => {
+      handleVolumeEvent(event, events)
+      // The claim's half of a binding may have arrived first.
+      const { namespace = '', name = '' } = (event.object as PersistentVolume).spec.claimRef ?? {}
+      const claim = session.informers.PersistentVolumeClaim.get(namespace, name)
+      if (claim !== undefined) queueWaitingPods(session, claim, events)
+    }),
   ],
 
   onClassesChange(session, events) {
@@ -45,9 +53,12 @@ function handleClaimEvent(session: Session, event: InformerEvent, events: Sessio
   const volumeName = getBoundVolumeName(claim)
   if (type === 'delete' || (type === 'update' && getBoundVolumeName(event.old) !== volumeName))
     events.volume(volumeName ?? getDefaultVolumeName(claim))
-  if (type !== 'update' || findTenantVolume(event.old, session) !== undefined) return
+  if (type === 'update' && findTenantVolume(event.old, session) === undefined) queueWaitingPods(session, claim, events)
+}
+
+/** Pods wait until their claim is bound to a tenant-created volume. */
+function queueWaitingPods(session: Session, claim: KubeObject, events: SessionEvents): void {
   if (findTenantVolume(claim, session) === undefined) return
-  // Pods wait until their claim is bound to a tenant-created volume.
   const { namespace, name } = claim.metadata
   const users = session.informers.Pod.list(namespace!).filter(({ spec }) =>
     (spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim?.claimName === name),

@@ -30,10 +30,13 @@ const NON_INLINE_FIELDS = ['secretRef', 'secretNamespace', 'endpointsNamespace']
 
 /** Returns the tenant-created volume that a claim is bound to, if any. */
 export function findTenantVolume(claim: KubeObject, view: TenantView): PersistentVolume | undefined {
-  const { metadata } = claim
-  if (metadata.annotations?.[BIND_COMPLETED_ANNOTATION] === undefined) return undefined
+  if (claim.metadata.annotations?.[BIND_COMPLETED_ANNOTATION] === undefined) return undefined
   const volume = getVolume(view, getBoundVolumeName(claim) ?? '')
-  return volume !== undefined && !isMirrored(volume) && volume.spec.claimRef?.uid === metadata.uid ? volume : undefined
+  return isTenantVolumeOf(claim, volume) ? volume : undefined
+}
+
+export function isTenantVolumeOf(claim: KubeObject, volume: PersistentVolume | undefined): boolean {
+  return volume !== undefined && !isMirrored(volume) && volume.spec.claimRef?.uid === claim.metadata.uid
 }
 
 /** Converts a PersistentVolume to an inline volume source, or returns why no pod may use it. */
