@@ -50,3 +50,9 @@ export function hasRecovered(pod: KubeObject, hostPod: KubeObject): boolean {
   const mark = findMark(pod)
   return mark !== undefined && getStage(hostPod) >= Math.max(getMarkedStage(mark), RUNNING)
 }
+
+/** Whether the pod's author set `spec.nodeName`. A binding leaves no entry in the managed fields. */
+export function namesItsNode({ metadata }: KubeObject): boolean {
+  const entries = (metadata.managedFields ?? []) as readonly { fieldsV1?: { 'f:spec'?: { 'f:nodeName'?: object } } }[]
+  return entries.some(({ fieldsV1 }) => fieldsV1?.['f:spec']?.['f:nodeName'] !== undefined)
+}

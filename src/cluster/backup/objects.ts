@@ -1,6 +1,6 @@
 /** Adapts the objects of a backup for a restore, depending on what exists on the host cluster. */
 import { runsOnOwnNodes } from '../../apiserver/mixed-nodes.ts'
-import { buildRestoredCondition, isRestored } from '../../controllers/restored-pods.ts'
+import { buildRestoredCondition, isRestored, namesItsNode } from '../../controllers/restored-pods.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { resetReadiness, WORKLOAD_PREFIXES } from '../storage/workload-readiness.ts'
 import { INTERNAL_KEY_PREFIX, type BackupItem } from './format.ts'
@@ -54,8 +54,8 @@ export function survivesRestore(key: string, current: () => KubeObject): boolean
 
 /**
  * A running pod stays on its node. Any other pod becomes unscheduled: the syncer binds it again if its host pod exists,
- * and creates a new host pod otherwise. A finished pod keeps its status, so it does not run again. A pod that still waits
- * for the node that its author named keeps that node.
+ * and creates a new host pod otherwise. A finished pod keeps its status, so it does not run again. A pod keeps the node
+ * that its author named, unless it ran on a node of the virtual cluster itself.
  */
 function restorePod(saved: KubeObject, now: KubeObject | undefined, mode: RestoreMode): KubeObject {
   const { nodeName: _, ...spec } = saved['spec']
@@ -70,7 +70,8 @@ function restorePod(saved: KubeObject, now: KubeObject | undefined, mode: Restor
   const conditions = isSynced &&
     (wasScheduled(saved) || isRestored(saved)) && { conditions: [buildRestoredCondition(saved)] }
   const status = { phase: 'Pending', ...(qosClass !== undefined && { qosClass }), ...conditions }
-  return { ...saved, spec: wasScheduled(saved) ? spec : saved['spec'], status }
+  const keepsNode = !wasScheduled(saved) || (isSynced && namesItsNode(saved))
+  return { ...saved, spec: keepsNode ? saved['spec'] : spec, status }
 }
 
 function wasScheduled(pod: KubeObject): boolean {

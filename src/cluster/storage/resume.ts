@@ -12,7 +12,7 @@ import { prefixOf } from '../../apiserver/registry/key.ts'
 import { createEncoder } from '../../apiserver/registry/stored.ts'
 import type { Pod, PodStatus } from '../../controllers/objects.ts'
 import { isTerminal } from '../../controllers/pods.ts'
-import { buildRestoredCondition, isRestored } from '../../controllers/restored-pods.ts'
+import { buildRestoredCondition, isRestored, namesItsNode } from '../../controllers/restored-pods.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Range } from '../../store/contract.ts'
@@ -55,12 +55,6 @@ function unschedulePod(pod: Pod): Pod | undefined {
     conditions: isRestored(pod) ? tenantConditions : [...tenantConditions, buildRestoredCondition(pod)],
   }
   return { ...pod, spec: namesItsNode(pod) ? pod.spec : unbound, status }
-}
-
-/** Whether the pod's author set `spec.nodeName`. A binding leaves no entry in the managed fields. */
-function namesItsNode({ metadata }: Pod): boolean {
-  const entries = (metadata.managedFields ?? []) as readonly { fieldsV1?: { 'f:spec'?: { 'f:nodeName'?: object } } }[]
-  return entries.some(({ fieldsV1 }) => fieldsV1?.['f:spec']?.['f:nodeName'] !== undefined)
 }
 
 interface JobTimes {

@@ -1,8 +1,4 @@
 /** Writes the PersistentVolumes and VolumeSnapshotContents that mirror the storage of the host. */
-import { ignoreNotFound } from '../../../client/errors.ts'
-import { isTenantVolumeOf } from '../../resources/storage/tenant-volumes.ts'
-import { claims } from '../../resources/storage/claim.ts'
-import { getBoundVolumeName } from '../../resources/storage/objects.ts'
 import { SNAPSHOT_DATA_FINALIZER } from '../../../apiserver/cluster-quota/retained.ts'
 import type { Resource } from '../../../client/contract.ts'
 import { exemptWrites } from '../../../client/middleware/acting.ts'
@@ -10,7 +6,6 @@ import { resources } from '../../../client/resources.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { PersistentVolumeStatus } from '../../../machinery/types/kinds.ts'
-import type { PersistentVolume } from '../../../machinery/types/generated/kinds.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Session } from '../../tenant/session.ts'
 import { volumeSnapshotContents } from '../../resources/storage/snapshot-api.ts'
@@ -133,15 +128,4 @@ export async function recordBinding(
     type: 'merge',
     body,
   })
-}
-
-/**
- * Whether a claim looks lost only because the cache does not show yet that a tenant-created volume is bound to it. Claims
- * and volumes have separate watches, so either may be ahead.
- */
-export async function isVolumeCacheBehind(session: Session, claim: KubeObject): Promise<boolean> {
-  const name = getBoundVolumeName(claim)
-  if (name === undefined || claims.buildLostStatus!(claim, session) === undefined) return false
-  const volume = await ignoreNotFound(session.tenant.client.get<PersistentVolume>(resources.persistentvolumes, name))
-  return isTenantVolumeOf(claim, volume)
 }
