@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Client } from '../client/contract.ts'
 import type { Clock } from '../client/clock.ts'
-import { errors } from '../machinery/status.ts'
+import { errors, StatusError } from '../machinery/status.ts'
 import type { ControllerContext, ControllerFactory, Log } from './contract.ts'
 import { ControllerEngine } from './engine.ts'
 
@@ -75,6 +75,8 @@ test('a failure is retried and logged once per key and minute, and a conflict is
   const instance = controller(async (key) => {
     tries++
     if (key === 'conflict') throw errors.conflict({ group: '', resource: 'pods' }, 'x')
+    if (key === 'ending')
+      throw new StatusError({ code: 403, details: { causes: [{ reason: 'NamespaceTerminating' }] } })
     if (tries < 4) throw errors.internal('broken')
   })
   engine.add({ id: 'c', client }, [instance.factory])
@@ -92,6 +94,9 @@ test('a failure is retried and logged once per key and minute, and a conflict is
   instance.context().enqueue('conflict')
   await waitTicks()
   assert.match(lines.at(-1)!, /^debug reconcile will be retried conflict/)
+  instance.context().enqueue('ending')
+  await waitTicks()
+  assert.match(lines.at(-1)!, /^debug reconcile will be retried ending/)
   await engine.close()
 })
 

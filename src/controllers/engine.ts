@@ -1,4 +1,5 @@
 /** The engine that runs the controllers of all clusters of a process: one fair queue, a few workers. */
+import { isTerminating } from '../client/errors.ts'
 import type { Client } from '../client/contract.ts'
 import { systemClock, type Clock } from '../client/clock.ts'
 import { createFairQueue } from '../client/fair-queue.ts'
@@ -235,7 +236,7 @@ export class ControllerEngine {
       // Log the stack for programming errors, but not for API errors.
       ...(error instanceof Error && !(error instanceof StatusError) ? { stack: error.stack } : {}),
     }
-    if (error instanceof StatusError && error.code === 409) {
+    if ((error instanceof StatusError && error.code === 409) || isTerminating(error)) {
       this.#options.log.debug('reconcile will be retried', fields)
       return
     }

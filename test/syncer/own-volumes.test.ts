@@ -55,3 +55,30 @@ test('tenant-created volumes bind in the virtual cluster, and host pods mount th
   assert.deepEqual((await host.client.list(volumes)).items, [])
   assert.equal((await client.get(claims, 'files', at))['status'].phase, 'Bound')
 })
+
+test('a claim that a tenant-created volume fits gets no warning, and is lost only while that volume is deleted', async () => {
+  await using host = await createCluster({ nodes: 1, rules: { volumes: ['nfs'] } })
+  await using tenant = await createVirtualCluster({ host, name: 'acme' })
+  const { client } = tenant
+  const listWarnings = async () =>
+    (await client.list(resources.events, { ...at, fieldSelector: 'reason=NotSynced' })).items.map(
+      ({ message }) => message,
+    )
+  const waitForPhase = (name: string, phase: string) =>
+    eventually(`${name} is ${phase}`, async () => (await client.get(claims, name, at))['status'].phase === phase)
+  for (const [name, spec] of Object.entries({ any: {}, named: { volumeName: 'named' } })) {
+    await client.create(volumes, volume(name, { nfs }))
+    await client.create(claims, { metadata: { name }, spec: { ...modes, resources: { requests: size }, ...spec } }, at)
+    await waitForPhase(name, 'Bound')
+  }
+  assert.deepEqual(await listWarnings(), [])
+
+  await client.delete(volumes, 'any')
+  await client.patch(volumes, 'any', { type: 'merge', body: { metadata: { finalizers: null } } })
+  await waitForPhase('any', 'Lost')
+  await eventually('the volume is named', async () =>
+    (await listWarnings()).join().includes('PersistentVolume any was deleted'),
+  )
+  await client.create(volumes, volume('any', { nfs }))
+  await waitForPhase('any', 'Bound')
+})

@@ -1,9 +1,20 @@
 /** Tokens of pods that use their own ServiceAccount or request an expiration. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { resources, type KubeObject } from '../../src/index.ts'
+import {
+  createCluster,
+  createVirtualCluster,
+  forkVirtualCluster,
+  pauseVirtualCluster,
+  resumeVirtualCluster,
+  resources,
+  type KubeObject,
+} from '../../src/index.ts'
 import { at, podOf, startChain, type Chain } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
+
+const claimsOf = (token: string): KubeObject =>
+  JSON.parse(Buffer.from(token.split('.')[1]!, 'base64url').toString()) as KubeObject
 
 for (const mode of ['namespaces', 'single'] as const) {
   suite(`tokens, placement ${mode}`, () => {
@@ -24,9 +35,6 @@ for (const mode of ['namespaces', 'single'] as const) {
         }
       return undefined
     }
-
-    const claimsOf = (token: string): KubeObject =>
-      JSON.parse(Buffer.from(token.split('.')[1]!, 'base64url').toString()) as KubeObject
 
     async function review(token: string, audiences?: string[]): Promise<KubeObject['status']> {
       const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token, audiences } }
@@ -55,6 +63,21 @@ for (const mode of ['namespaces', 'single'] as const) {
       }
       await eventually('a longer wait is reported', async () => (await chain.events('gated')).join().includes('"v4"'))
       assert.equal((await chain.events('gated')).filter((text) => text.startsWith('FailedMount')).length, 1)
+    })
+
+    test('a pod whose ServiceAccount was deleted before scheduling says so, and starts once it is back', async () => {
+      const { client } = chain.tenant
+      await client.create(resources.serviceaccounts, { metadata: { name: 'gone' } }, at)
+      const spec = { serviceAccountName: 'gone', schedulingGates: [{ name: 'example.com/wait' }] }
+      await client.create(resources.pods, podOf('orphan', spec), at)
+      await client.delete(resources.serviceaccounts, 'gone', at)
+      await client.patch(resources.pods, 'orphan', { type: 'merge', body: { spec: { schedulingGates: null } } }, at)
+      await eventually('the pod has the reason', async () =>
+        (await chain.events('orphan')).join().includes('the ServiceAccount gone does not exist: create it'),
+      )
+      await client.create(resources.serviceaccounts, { metadata: { name: 'gone' } }, at)
+      await chain.pod('orphan', 'runs', ({ status }) => status.phase === 'Running')
+      assert.equal((await review((await tokenAt('orphan', 'token'))!.token)).authenticated, true)
     })
 
     test('several tokens in one volume are issued as requested, bound to the pod and its node, and expire with the pod', async () => {
@@ -92,3 +115,30 @@ for (const mode of ['namespaces', 'single'] as const) {
     })
   })
 }
+
+test("every version of a pod's token names its node across a pause and a fork, which keep a node that the author chose", async () => {
+  await using host = await createCluster({ nodes: 2 })
+  await using tenant = await createVirtualCluster({ host, name: 'acme' })
+  const nodes: { name?: string; uid?: string }[] = []
+  host.client.informer(resources.secrets).onEvent(({ object: { metadata, data } }) => {
+    if (metadata.name!.startsWith('tenantry-token-')) nodes.push(claimsOf(atob(data.token))['kubernetes.io'].node ?? {})
+  })
+  const waitForNodes = (client: typeof tenant.client) =>
+    eventually('the pods run', async () => {
+      const { items } = await client.list(resources.pods, at)
+      return items.every(({ status }) => status.phase === 'Running') && items.map(({ spec }) => spec.nodeName)
+    })
+  await tenant.client.create(resources.serviceaccounts, { metadata: { name: 'agent' } }, at)
+  for (const [name, spec] of Object.entries({ a: { nodeName: 'node-2' }, b: { nodeName: 'node-2' }, free: {} }))
+    await tenant.client.create(resources.pods, podOf(name, { serviceAccountName: 'agent', ...spec }), at)
+  await waitForNodes(tenant.client)
+  await pauseVirtualCluster(tenant)
+  await waitForNodes((await resumeVirtualCluster(tenant)).client)
+  await using fork = await forkVirtualCluster(tenant, { name: 'copy' })
+  assert.deepEqual((await waitForNodes(fork.client)).slice(0, 2), ['node-2', 'node-2'])
+  assert.ok(nodes.length >= 6)
+  assert.deepEqual(
+    nodes.filter(({ name, uid }) => name === undefined || uid === undefined),
+    [],
+  )
+})

@@ -21,7 +21,7 @@ import {
   type Volume,
 } from './objects.ts'
 
-/** The index of unbound claims. */
+/** The index of unbound and lost claims. */
 const WAITING = 'waiting'
 
 const quoted = (text: string | undefined): string => JSON.stringify(text ?? '')
@@ -66,7 +66,7 @@ class Binder implements Controller {
     this.#pods = client.informer<Pod>(resources.pods)
     indexByClaim(this.#volumes, this.#pods)
     this.#claims.addIndex(WAITING, (claim) =>
-      annotation(claim, VOLUME_ANNOTATIONS.bound) === undefined ? ['yes'] : [],
+      annotation(claim, VOLUME_ANNOTATIONS.bound) === undefined || claim.status?.phase === 'Lost' ? ['yes'] : [],
     )
     this.#aboutClaims = createRecorder(context, this.name, { apiVersion: 'v1', kind: 'PersistentVolumeClaim' })
     this.#aboutVolumes = createRecorder(context, this.name, { apiVersion: 'v1', kind: 'PersistentVolume' })

@@ -5,7 +5,7 @@ import { isReason } from '../../machinery/status.ts'
 import type { Session } from '../tenant/session.ts'
 import type { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
 import type { Tenant } from '../types.ts'
-import type { Blocker } from '../work/blocker.ts'
+import { BlockedError, type Blocker } from '../work/blocker.ts'
 import type { Direction, Queues, Work } from '../work/queues.ts'
 import type { Outcome, PendingTracker } from '../work/tracker.ts'
 import { isTracked, type TrackedWork } from './pending/subjects.ts'
@@ -110,8 +110,7 @@ export class Workers {
     } catch (error) {
       if (isObsolete(direction, item, error)) queue.forget(flow, key)
       else if (!session.stopped) {
-        // A conflict means only that the host cache was behind. A host namespace that is being deleted is created again.
-        if (tracked === undefined || !(isReason(error, 'Conflict') || isTerminating(error)))
+        if (!isTracked(item) || !isOrdinaryWait(error))
           this.#options.onError?.(`sync ${direction} of ${key} failed`, {
             tenant: flow,
             error: error instanceof Error ? error.message : String(error),
@@ -131,4 +130,10 @@ export class Workers {
 /** Whether the work wrote to the tenant about an object that is being deleted with its namespace, so that no retry can succeed. */
 function isObsolete(direction: Direction, { what }: Work, error: unknown): boolean {
   return direction !== 'down' && (what === 'object' || what === 'event') && isTerminating(error)
+}
+
+/** Whether work waits only for a cache, the end of a namespace or another object, and so needs no administrator. */
+function isOrdinaryWait(error: unknown): boolean {
+  if (error instanceof BlockedError) return error.cause === undefined && error.blocker.reason === 'SyncDelayed'
+  return isReason(error, 'Conflict') || isTerminating(error)
 }

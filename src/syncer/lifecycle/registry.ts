@@ -29,7 +29,8 @@ import { ServiceRequests } from './service/requests.ts'
 import { ServiceWriter } from './service/writer.ts'
 import { SharedServices } from './shared-services/shared-services.ts'
 import { Retention } from './storage/retention.ts'
-import { applyMirroredVolume, isVolumeCacheBehind } from './storage/volumes.ts'
+import { applyMirroredVolume } from './storage/volumes.ts'
+import { createUnlessBindingInTenant } from './storage/tenant-binding.ts'
 
 const NO_HOOKS: LifecycleHooks = {}
 
@@ -55,7 +56,7 @@ export class Lifecycle {
     this.#nodes = new NodeWriter(host)
     this.#retention = new Retention({ host, namespaces, queues, sessions, recordWarning })
     this.#projected = {
-      tokens: new Tokens(host, now),
+      tokens: new Tokens(host, this.#nodes, now),
       trust: new TrustBundles(host),
       certificates: new Certificates(host, clock, recordWarning),
     }
@@ -91,8 +92,7 @@ export class Lifecycle {
       PodDisruptionBudget: selectsPods,
       PersistentVolumeClaim: {
         ...storesData('PersistentVolumeClaim'),
-        aroundCreate: async (target, create) =>
-          (await isVolumeCacheBehind(target.session, target.object)) ? undefined : create(target),
+        aroundCreate: createUnlessBindingInTenant,
         // A fork or a restore unbinds claims, which then look like new ones.
         getActor: (claim) =>
           exemptIf(

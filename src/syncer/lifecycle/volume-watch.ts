@@ -14,10 +14,12 @@ export const claimHooks: TenantHooks = {
     session.informers.PersistentVolumeClaim.onEvent((event) => handleClaimEvent(session, event, events)),
     session.volumes.onEvent((event) => {
       handleVolumeEvent(event, events)
-      // The claim's half of a binding may have arrived first.
+      // The claim may have lost this volume, or its half of the binding may have arrived first.
       const { namespace = '', name = '' } = (event.object as PersistentVolume).spec.claimRef ?? {}
       const claim = session.informers.PersistentVolumeClaim.get(namespace, name)
-      if (claim !== undefined) queueWaitingPods(session, claim, events)
+      if (claim === undefined || isMirrored(event.object)) return
+      events.down('PersistentVolumeClaim', namespace, name)
+      queueWaitingPods(session, claim, events)
     }),
   ],
 

@@ -43,19 +43,23 @@ const POD_CHANGES = {
   'an ephemeral container': { ephemeralContainers: [{ name: 'debug', image: 'sh' }] },
 }
 
-for (const [what, change] of Object.entries(POD_CHANGES))
-  test(`a pod reports ${what} as observed only once the host pod has it`, () => {
-    const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 }
-    const before = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [container] } }
-    const after = { ...before, metadata: { ...metadata, generation: 2 }, spec: { ...before.spec, ...change } }
-    const old = translateToHost(view, 'Pod', before).object!
-    const readObserved = (host: KubeObject, status: object): number => {
-      const running = { phase: 'Running', observedGeneration: 5 }
-      const observed = { ...host, metadata: { ...host.metadata, generation: 5 }, status: running }
-      return kindsOf(view.rules).of('Pod').toTenant!({ ...after, status }, observed, view).status.observedGeneration
-    }
-    for (const status of [{}, { observedGeneration: 1 }]) {
-      assert.equal(readObserved(old, status), 1)
-      assert.equal(readObserved(translateToHost(view, 'Pod', after, old).object!, status), 2)
-    }
-  })
+const patches = [{ kind: 'Pod', path: 'spec.containers[*].image', expression: "'mirror/' + value" }]
+const POD_VIEWS = { 'a pod': view, 'a patched pod': tenantView({ rules: { patches } }) }
+
+for (const [subject, view] of Object.entries(POD_VIEWS))
+  for (const [what, change] of Object.entries(POD_CHANGES))
+    test(`${subject} reports ${what} as observed only once the host pod has it`, () => {
+      const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 }
+      const before = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [container] } }
+      const after = { ...before, metadata: { ...metadata, generation: 2 }, spec: { ...before.spec, ...change } }
+      const old = translateToHost(view, 'Pod', before).object!
+      const readObserved = (host: KubeObject, status: object): number => {
+        const running = { phase: 'Running', observedGeneration: 5 }
+        const observed = { ...host, metadata: { ...host.metadata, generation: 5 }, status: running }
+        return kindsOf(view.rules).of('Pod').toTenant!({ ...after, status }, observed, view).status.observedGeneration
+      }
+      for (const status of [{}, { observedGeneration: 1 }]) {
+        assert.equal(readObserved(old, status), 1)
+        assert.equal(readObserved(translateToHost(view, 'Pod', after, old).object!, status), 2)
+      }
+    })

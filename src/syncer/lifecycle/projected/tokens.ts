@@ -9,12 +9,14 @@
 import { exemptIf, toNodeActor } from '../../../client/actors.ts'
 import type { Actor } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
+import { isTerminal } from '../../../controllers/pods.ts'
 import { isRestored } from '../../../controllers/restored-pods.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Host } from '../../host/host.ts'
 import { annotations, labels, MANAGED_BY_VALUE } from '../../identity.ts'
 import type { Session } from '../../tenant/session.ts'
+import { BlockedError, delayed } from '../../work/blocker.ts'
 import {
   parseTokenKey,
   tokenKey,
@@ -27,6 +29,7 @@ import {
 } from '../../resources/projected/token-use.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { isReferredByLegacyPod } from '../../resources/pod/legacy.ts'
+import type { NodeWriter } from '../node-writer.ts'
 
 const USE_ANNOTATION = 'tenantry.dev/token'
 /** Expiry time of the token that expires first. */
@@ -56,9 +59,11 @@ interface Issued {
 
 export class Tokens {
   readonly #host: Host
+  readonly #nodes: NodeWriter
   readonly #now: () => number
 
-  constructor(host: Host, now: () => number) {
+  constructor(host: Host, nodes: NodeWriter, now: () => number) {
+    this.#nodes = nodes
     this.#host = host
     this.#now = now
   }
@@ -96,26 +101,33 @@ export class Tokens {
     const namespace = tenant.placement.namespace(use.namespace)
     const name = tokenSecretName(tenant.uid, use)
     const existing = this.#host.informers.Secret.get(namespace, name)
-    if (!session.isTokenUsed(use) && !isReferredByLegacyPod(this.#host.informers, 'Secret', namespace, name)) {
+    const pod = use.pod && session.get('Pod', use.namespace, use.pod.name)
+    const node = pod?.spec.nodeName ?? ''
+    // A pod without a node has no Secret, or its kubelet could mount a token that names no node, or the one before a pause.
+    const isNeeded = session.isTokenUsed(use) && (pod === undefined || node !== '')
+    if (!isNeeded && !isReferredByLegacyPod(this.#host.informers, 'Secret', namespace, name)) {
       if (existing !== undefined) await this.#host.delete(resources.secrets, existing)
       return
     }
-    const pod = use.pod && session.get('Pod', use.namespace, use.pod.name)
-    const node = (pod?.['spec'].nodeName as string | undefined) ?? ''
-    // The kubelet would mount a token that names no node, and keep it until its next refresh of the volume.
-    if (existing === undefined && use.pod !== undefined && node === '') return
     if (
       existing !== undefined &&
       !this.#isStale(existing) &&
       (existing.metadata.annotations?.[NODE_ANNOTATION] ?? '') === node
     )
       return
+    // A token has the node's uid only if the Node exists, which it may not yet for a pod whose author named it.
+    if (node !== '' && session.nodes.get(node) === undefined) await this.#nodes.sync(session, node, true)
     const issued = await this.#issue(session, use, pod)
-    if (issued === undefined) return
+    if (issued === undefined) {
+      // The scan renews an existing Secret, but nothing else would create a missing one.
+      if (existing !== undefined || !listUsers(session, use, pod).some(mayStart)) return
+      const why = `the ServiceAccount ${use.account} does not exist: create it, or delete the pod`
+      throw new BlockedError(delayed(why), undefined)
+    }
     const marks = {
       [ISSUED_ANNOTATION]: String(this.#now()),
       [EXPIRES_ANNOTATION]: String(issued.expires),
-      ...(node !== '' && { [NODE_ANNOTATION]: node }),
+      ...(use.pod !== undefined && { [NODE_ANNOTATION]: node }),
     }
     const { data } = issued
     if (existing !== undefined) {
@@ -164,11 +176,8 @@ export class Tokens {
     const data: Record<string, string> = {}
     let expires = Infinity
     const node = pod?.spec.nodeName
-    const pods = pod === undefined ? session.informers.Pod.list(use.namespace) : [pod]
     // A restored pod had this token before, and cannot start without it.
-    const isExempt = pods.some(
-      (one) => isRestored(one) && tokenUses(one).some((own) => tokenKey(own) === tokenKey(use)),
-    )
+    const isExempt = listUsers(session, use, pod).some(isRestored)
     const actor = exemptIf(isExempt, node === undefined ? {} : toNodeActor(node))
     try {
       for (const token of use.pod === undefined ? [shared] : pod === undefined ? [] : listPodTokens(pod)) {
@@ -198,6 +207,14 @@ export class Tokens {
     return (await tenant.client.create(resources.serviceaccounts, request, where))['status'] as Status
   }
 }
+
+function listUsers(session: Session, use: TokenUse, owner: Pod | undefined): Pod[] {
+  const key = tokenKey(use)
+  const pods = owner === undefined ? session.informers.Pod.list(use.namespace) : [owner]
+  return pods.filter((pod) => tokenUses(pod).some((own) => tokenKey(own) === key))
+}
+
+const mayStart = (pod: Pod): boolean => !isTerminal(pod) && pod.metadata.deletionTimestamp === undefined
 
 interface Status {
   readonly token: string

@@ -99,7 +99,8 @@ function describeMissingReferences({ metadata, spec }: Pod, locate: StatusSource
     const where = locate(kind, name)
     const what = `${kind} ${metadata.namespace!}/${name}`
     if (where === 'nowhere') found.set(what, `the pod waits for ${what}, which does not exist`)
-    else if (where === 'tenant') found.set(what, `the pod waits for ${what}, which is not on the host yet`)
+    else if (where === 'tenant')
+      found.set(what, `the pod waits for ${what}, which is not on the host; its events give the reason`)
     return name
   })
   return [...found.values()]

@@ -54,7 +54,8 @@ const COPIED_ANNOTATIONS = [
   'volume.beta.kubernetes.io/storage-provisioner',
 ]
 
-const isBound = ({ metadata }: KubeObject): boolean => metadata.annotations?.[BIND_COMPLETED_ANNOTATION] !== undefined
+export const isBound = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[BIND_COMPLETED_ANNOTATION] !== undefined
 
 /** The class that a claim requests. undefined means the default class, and '' means no class. */
 const classOf = ({ metadata, spec }: PersistentVolumeClaim): string | undefined =>
@@ -91,7 +92,7 @@ export const claims: Descriptor = {
       // The claim takes over the host claim of a retained volume.
       if (isBinding(match)) return { absent: undefined }
       const why = isBound(claim)
-        ? LOST_MESSAGE
+        ? describeLoss(claim)
         : (match?.blocked ?? findRejectedFields(spec, 'spec')[0] ?? checkProvisioning(claim, className, view))
       if (why !== undefined) return { absent: why }
     } else {
@@ -208,8 +209,12 @@ function isShrinking(claim: PersistentVolumeClaim, host: PersistentVolumeClaim):
   return capacity === undefined || requested <= bytesOf(capacity)
 }
 
-const LOST_MESSAGE =
-  'the volume of this claim no longer exists on the host, and its data is lost: delete the claim and create it again'
+/** Every mirrored volume is named after the uid of its first claim, so any other name is that of a tenant-created volume. */
+function describeLoss({ spec: { volumeName } }: PersistentVolumeClaim): string {
+  return volumeName === undefined || volumeName.startsWith('pvc-')
+    ? 'the volume of this claim no longer exists on the host, and its data is lost: delete the claim and create it again'
+    : `spec.volumeName: the PersistentVolume ${volumeName} was deleted or belongs to another claim: create it again, or delete the claim`
+}
 
 /** Returns why the host cannot provision a volume for a claim, or undefined if it can. */
 function checkProvisioning(
