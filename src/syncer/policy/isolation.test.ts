@@ -30,6 +30,15 @@ test('the pod guard rejects a pod with more than 1,000 containers', () => {
   )
 })
 
+test('the pod guard rejects a pod with more than 1,000 labels', () => {
+  const guard = createPodGuard({ isolation: { podSecurity: 'baseline' }, rules: defaultRules })
+  const labelled = pod('many', 'default', {})
+  labelled.metadata.labels = Object.fromEntries(Array.from({ length: 1000 }, (_, n) => [`k${n}`, '']))
+  assert.equal(guard.findRejection(labelled), undefined)
+  labelled.metadata.labels.more = ''
+  assert.match(guard.findRejection(labelled), /^metadata.labels has 1001 labels/)
+})
+
 test('the pod guard counts the overhead of allowed runtime classes', () => {
   const rules = { ...defaultRules, runtimeClasses: ['kata-*'] }
   const overheads = { gvisor: {}, 'kata-fc': { cpu: '250m' }, runc: { cpu: '1' } }

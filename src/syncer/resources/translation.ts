@@ -1,4 +1,5 @@
 /** Translates a tenant object of any kind: the host's patches, the kind's own translation, then the syncer's metadata. */
+import { checkLabelCount } from '../translate/metadata.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { applyMetadata } from '../translate/last-applied.ts'
 import { recordFields } from './host-additions.ts'
@@ -59,6 +60,8 @@ export function translateToHost(
   const { annotations } = translation
   const cleaned = dropForeignHostNames(view, patched)
   const own = [...(translation.warnings ?? []), ...(cleaned?.warnings ?? [])]
+  const excess = checkLabelCount(patched)
+  if (excess !== undefined) own.push(excess)
   const {
     object,
     droppedKeys: missed,

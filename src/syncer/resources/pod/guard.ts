@@ -1,4 +1,5 @@
 /** The admission check with which a virtual cluster's API server rejects pods that the host would never run. */
+import { checkLabelCount } from '../../translate/metadata.ts'
 import type { PodGuard } from '../../../apiserver/admission/pod-guard.ts'
 import type { ClusterQuota } from '../../../apiserver/cluster-quota/contract.ts'
 import { evaluate, violationText } from '../../../machinery/podsecurity/evaluate.ts'
@@ -57,7 +58,12 @@ export function createPodGuard(podRules: PodRules): PodGuard {
       }
       const broken = checkPodSecurity(pod, isolation.podSecurity)
       if (broken !== undefined || wasOnHost(pod)) return broken
-      return checkContainerCount(pod) ?? checkPodHostRules(pod, within) ?? findSelectorConflict(pod, isolation)
+      return (
+        checkContainerCount(pod) ??
+        checkLabelCount(pod) ??
+        checkPodHostRules(pod, within) ??
+        findSelectorConflict(pod, isolation)
+      )
     },
     warning: (pod) => checkCsiDrivers(pod as Pod, within),
   }
