@@ -166,7 +166,10 @@ test('a host object has no identity if an identity key is missing', () => {
 })
 
 test('the metadata patch handles maps with many keys', () => {
-  const many = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`example.com/k${i}`, 'v']))
-  const change = diffMetadata(hostOf({}), hostOf({ labels: many })) as { labels: Record<string, null> }
-  assert.equal(Object.keys(change.labels).length, 20_000)
+  const many = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`k${i}`, 'v']))
+  const countRemoved = (section: string, host: KubeObject) =>
+    Object.values(diffMetadata(hostOf({}), host)![section] as object).filter((value) => value === null).length
+  assert.equal(countRemoved('annotations', hostOf({ annotations: many })), 20_000)
+  // Only an earlier release wrote this many labels.
+  assert.equal(countRemoved('labels', former(many, {})), 20_000)
 })
