@@ -11,7 +11,7 @@ import type { Outcome, PendingTracker } from '../work/tracker.ts'
 import { isTracked, type TrackedWork } from './pending/subjects.ts'
 
 export interface WorkerOptions {
-  /** Called when work fails. The work is retried. */
+  /** Called when work fails, unless its last attempt left the same blocker. The work is retried. */
   onError?(message: string, fields: Record<string, unknown>): void
   /** Called with the time (milliseconds) that work of a tenant waited in a queue. */
   onWait?(direction: Direction, tenant: Tenant, milliseconds: number): void
@@ -110,13 +110,16 @@ export class Workers {
     } catch (error) {
       if (isObsolete(direction, item, error)) queue.forget(flow, key)
       else if (!session.stopped) {
-        if (!isTracked(item) || !isOrdinaryWait(error))
+        const blocker = tracked && this.#context.describeFailure(tracked, error)
+        // A tenant can cause a lasting rejection, whose retries would fill the log.
+        const isRepeated = blocker !== undefined && blocker.message === pending.get(flow, key)?.blocker?.message
+        if (!isRepeated && (!isTracked(item) || !isOrdinaryWait(error)))
           this.#options.onError?.(`sync ${direction} of ${key} failed`, {
             tenant: flow,
             error: error instanceof Error ? error.message : String(error),
           })
         queue.retry(flow, key, item)
-        if (tracked !== undefined) outcome = this.#context.describeFailure(tracked, error)
+        outcome = blocker
       }
     } finally {
       if (tracked !== undefined && !session.stopped) pending.noteFinished(flow, key, outcome)
