@@ -4,6 +4,7 @@ import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { FACTS, loopCluster, type LoopCluster } from './fixture.ts'
 import { annotation } from './meta.ts'
+import { namespaceController } from './namespace/controller.ts'
 import { isReady } from './pods.ts'
 import type { Deployment, Pod, ReplicaSet } from './objects.ts'
 import { hostControllers } from './controller-sets.ts'
@@ -288,6 +289,18 @@ test('deleting a namespace deletes its contents, pods first', async () => {
     async () => (await cluster.find(resources.namespaces, '', 'gone')) === undefined,
   )
   assert.deepEqual(cluster.loggedErrors, [])
+})
+
+test('a pod that outlasts the deletion of its namespace is logged without a stack', async () => {
+  await using cluster = await loopCluster([namespaceController])
+  await cluster.create(resources.namespaces, { metadata: { name: 'gone' } })
+  await cluster.create(resources.serviceaccounts, { metadata: { name: 'default' } }, 'gone')
+  const spec = { nodeName: 'silent', terminationGracePeriodSeconds: 1, containers: [{ name: 'a', image: 'a' }] }
+  await cluster.create(resources.pods, { metadata: { name: 'slow' }, spec }, 'gone')
+  await cluster.client.delete(resources.namespaces, 'gone')
+  const logged = await cluster.until('the warning', async () => cluster.loggedErrors[0])
+  assert.match(logged, /unexpected items still remain/)
+  assert.doesNotMatch(logged, /"stack"/)
 })
 
 test('an unschedulable pod reports why, and runs once it fits', async () => {

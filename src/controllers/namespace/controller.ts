@@ -3,7 +3,7 @@ import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { apiVersionOf, type KubeList } from '../../machinery/object.ts'
-import { StatusError } from '../../machinery/status.ts'
+import { errors, StatusError } from '../../machinery/status.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { discover, type DiscoveredResource } from '../discovery.ts'
 import { parseTime } from '../meta.ts'
@@ -86,8 +86,9 @@ class Deletion {
     const conditions = namespaceConditions(started.status?.conditions ?? [], this.#findings, this.#context.now())
     const written = await this.#writeStatus(started, conditions)
     if (written === undefined) return
-    if (this.#findings.failures.length > 0) throw new Error(this.#findings.failures.join('; '))
-    if (this.#findings.discovery !== undefined) throw new Error(this.#findings.discovery)
+    // These are states of the tenant's cluster. Any other class of error is logged as a bug, with its stack.
+    if (this.#findings.failures.length > 0) throw errors.serviceUnavailable(this.#findings.failures.join('; '))
+    if (this.#findings.discovery !== undefined) throw errors.serviceUnavailable(this.#findings.discovery)
     if (empty) await this.#finalize(written)
     else this.#context.enqueue(this.#name, this.#estimate / 2 + 1000)
   }
