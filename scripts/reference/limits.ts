@@ -44,7 +44,7 @@ import { DATABASE_PATIENCE_MS } from '../../src/store/postgres/limits.ts'
 import { MAX_POLICY_NAMESPACES } from '../../src/syncer/resources/network-policy.ts'
 import { MAX_EXTERNAL_ADDRESSES } from '../../src/syncer/policy/endpoint-addresses.ts'
 import { MAX_POD_CONTAINERS } from '../../src/syncer/resources/pod/validation.ts'
-import { MAX_LABELS } from '../../src/syncer/translate/metadata.ts'
+import { MAX_KEY_BYTES, MAX_KEYS } from '../../src/syncer/translate/key-limits.ts'
 import { MAX_PENDING_PODS } from '../../src/syncer/tenant/view.ts'
 import { MAX_DEPTH } from '../../src/machinery/codec/json.ts'
 import { CONTAINER_BYTES, MAX_DECODED_BYTES, SCALAR_BYTES } from '../../src/machinery/codec/decoded-size.ts'
@@ -244,9 +244,9 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
   ],
   ['Length of a `pattern` in a CustomResourceDefinition', `${number(MAX_LENGTH)} characters`, 'Rejected as invalid'],
   [
-    'Labels of a synced object',
-    number(MAX_LABELS),
-    '403 for a new pod; otherwise the host object lacks the further labels, with a `NotCarried` event',
+    'Labels of a synced object, and likewise its synced annotations',
+    `${number(MAX_KEYS)}, with ${MAX_KEY_BYTES >> 10} KiB of keys`,
+    "403 for a pod's labels; otherwise the host object keeps its keys and gets no further ones, with a `NotCarried` event",
   ],
   ['Containers of a pod', number(MAX_POD_CONTAINERS), '403 for the pod'],
   [

@@ -32,6 +32,7 @@ suite('Syncer', () => {
   const errors: string[] = []
   let chain: Chain
   let gateway: Gateway
+  let hostGateway: Gateway
 
   before(async () => {
     chain = ends.use(await startChain('namespaces'))
@@ -40,8 +41,10 @@ suite('Syncer', () => {
     gateway = connection.gateway
     const manager = await host.manager()
     manager.syncer.remove(uid)
+    const hostConnection = await connect(ends, host.kubeconfig)
+    hostGateway = hostConnection.gateway
     const syncer = new Syncer({
-      host: (await connect(ends, host.kubeconfig)).client,
+      host: hostConnection.client,
       rules: { volumes: ['nfs'] },
       newQueue: () => createFairQueue<never>(),
       // A scan would hide work that no event has queued.
@@ -110,6 +113,25 @@ suite('Syncer', () => {
     const { items } = await chain.host.client.list(resources.events)
     const copies = gateway.requests.filter((request) => request.endsWith('/ending/events'))
     assert.ok(copies.length <= items.filter(({ involvedObject }) => involvedObject.name === 'last').length)
+  })
+
+  test('logs a lasting rejection by the host once, and keeps retrying', async () => {
+    const countCreates = () => hostGateway.requests.filter((request) => /^POST .*\/pods$/.test(request)).length
+    const before = countCreates()
+    // The tenant's API server accepts this value, which leaves the host no room for the syncer's annotations.
+    const annotations = { a: 'a'.repeat((256 << 10) - 1) }
+    await chain.tenant.client.create(pods, podOf('rejected', {}, { annotations }), at)
+    await eventually('the syncer has retried', () => countCreates() >= before + 4)
+    assert.equal(errors.filter((text) => /rejected.*Too long/.test(text)).length, 1, errors.join('\n'))
+  })
+
+  test('rejects an update that takes a pod beyond the limit on labels', async () => {
+    await chain.run('labelled')
+    const labels = Object.fromEntries(Array.from({ length: 1001 }, (_, n) => [`a${n}`, '']))
+    await assert.rejects(
+      chain.tenant.client.patch(pods, 'labelled', { type: 'merge', body: { metadata: { labels } } }, at),
+      /is forbidden: metadata.labels has 1001 labels/,
+    )
   })
 })
 

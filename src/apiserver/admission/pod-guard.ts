@@ -11,6 +11,8 @@ import { admissionDenied } from './errors.ts'
 export interface PodGuard {
   /** Why a pod or its debug containers are rejected: the part of the message after "is forbidden: ". */
   findRejection(pod: KubeObject): string | undefined
+  /** Why an update of the pod itself is rejected. */
+  findUpdateRejection?(pod: KubeObject, old: KubeObject): string | undefined
   /** A warning for a new pod that is admitted but will stay pending. */
   warning?(pod: KubeObject): string | undefined
   /** The cluster-wide quota. @default no limit */
@@ -25,10 +27,11 @@ export function podGuard(guard: () => PodGuard | undefined): AdmissionPlugin {
       group === '' &&
       resource === 'pods' &&
       ((operation === 'CREATE' && subresource === '') ||
-        (operation === 'UPDATE' && subresource === 'ephemeralcontainers')),
+        (operation === 'UPDATE' && (subresource === '' || subresource === 'ephemeralcontainers'))),
     validate(request) {
-      const { object, operation, call } = request
-      const why = guard()?.findRejection(object)
+      const { object, old, operation, subresource, call } = request
+      const isPlainUpdate = operation === 'UPDATE' && subresource === ''
+      const why = isPlainUpdate ? guard()?.findUpdateRejection?.(object, old!) : guard()?.findRejection(object)
       if (why !== undefined) throw admissionDenied(request, why)
       const warning = operation === 'CREATE' ? guard()?.warning?.(object) : undefined
       if (warning !== undefined) warn(call, `the pod waits: ${warning}`)

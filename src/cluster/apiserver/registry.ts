@@ -100,6 +100,7 @@ function reserveOnPodWrites({ runtime, id }: ClusterOptions): AdmissionPlugin {
 const exemptOwnNodePods = (guard: PodGuard): PodGuard => ({
   ...guard,
   findRejection: (pod) => (runsOnOwnNodes(pod) ? undefined : guard.findRejection(pod)),
+  findUpdateRejection: (pod, old) => (runsOnOwnNodes(pod) ? undefined : guard.findUpdateRejection?.(pod, old)),
   warning: (pod) => (runsOnOwnNodes(pod) ? undefined : guard.warning?.(pod)),
 })
 

@@ -37,6 +37,8 @@ test('the pod guard rejects a pod with more than 1,000 labels', () => {
   assert.equal(guard.findRejection(labelled), undefined)
   labelled.metadata.labels.more = ''
   assert.match(guard.findRejection(labelled), /^metadata.labels has 1001 labels/)
+  assert.match(guard.findUpdateRejection(labelled, pod('many', 'default', {})), /^metadata.labels has 1001 labels/)
+  assert.equal(guard.findUpdateRejection(labelled, labelled), undefined, 'a pod of an earlier release can be updated')
 })
 
 test('the pod guard counts the overhead of allowed runtime classes', () => {

@@ -1,5 +1,4 @@
 /** Translates a tenant object of any kind: the host's patches, the kind's own translation, then the syncer's metadata. */
-import { checkLabelCount } from '../translate/metadata.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { applyMetadata } from '../translate/last-applied.ts'
 import { recordFields } from './host-additions.ts'
@@ -59,15 +58,14 @@ export function translateToHost(
   }
   const { annotations } = translation
   const cleaned = dropForeignHostNames(view, patched)
-  const own = [...(translation.warnings ?? []), ...(cleaned?.warnings ?? [])]
-  const excess = checkLabelCount(patched)
-  if (excess !== undefined) own.push(excess)
   const {
     object,
     droppedKeys: missed,
     overruled,
+    excess,
   } = applyMetadata(descriptor, translation.object, cleaned?.object ?? patched, view, annotations, host)
   recordFields(kind, object)
+  const own = [...(translation.warnings ?? []), ...(cleaned?.warnings ?? []), ...excess]
   const warnings = overruled.length === 0 ? own : [...own, describeHostOwnedKeys(overruled)]
   // ConfigMaps and Secrets are on the host only to be mounted: no program there needs their annotations or labels.
   return {

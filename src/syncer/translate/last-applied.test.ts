@@ -169,7 +169,7 @@ test('the metadata patch handles maps with many keys', () => {
   const many = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`k${i}`, 'v']))
   const countRemoved = (section: string, host: KubeObject) =>
     Object.values(diffMetadata(hostOf({}), host)![section] as object).filter((value) => value === null).length
-  assert.equal(countRemoved('annotations', hostOf({ annotations: many })), 20_000)
-  // Only an earlier release wrote this many labels.
+  // Only an earlier release wrote this many keys.
+  assert.equal(countRemoved('annotations', former({}, many)), 20_000)
   assert.equal(countRemoved('labels', former(many, {})), 20_000)
 })

@@ -9,8 +9,9 @@ import { hash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { Descriptor, TenantView, IsPartChanged } from '../types.ts'
 import { annotations, DOMAIN, buildIdentityMetadata, labels as labelKeys } from '../identity.ts'
-import { filterAnnotations, buildHostLabels, getPatchedLabels } from './metadata.ts'
-import { isOwnershipKey } from '../policy/host-keys.ts'
+import { describeOmittedKeys, limitKeys } from './key-limits.ts'
+import { filterAnnotations, buildHostLabels, getPatchedLabels, translateLabelKey } from './metadata.ts'
+import { isOwnershipKey, PATCH_RECORD, type PatchedMetadata } from '../policy/host-keys.ts'
 import { matches } from '../policy/host-rules.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
@@ -18,6 +19,9 @@ const FORMAT_VERSION = '2'
 
 /** A fingerprint of the body that was written last: see syncer/resources/host-additions.ts. */
 export const FIELDS_ANNOTATION = `${DOMAIN}/fields`
+
+/** The number of keys beyond the limits. A further such key thereby changes the host object, which causes a new warning. */
+const OMITTED_KEYS_ANNOTATION = `${DOMAIN}/omitted-keys`
 
 /** Whether a host object is in the legacy format. The syncer does not convert such objects. */
 export function isLegacyFormat(host: KubeObject): boolean {
@@ -48,6 +52,8 @@ export interface MetadataResult {
   readonly droppedKeys: readonly string[]
   /** Labels and annotations that the host added first, with another value than the tenant's. */
   readonly overruled: readonly string[]
+  /** Warnings about labels and annotations that exceed the limits. */
+  readonly excess: readonly string[]
 }
 
 /**
@@ -69,14 +75,29 @@ export function applyMetadata(
   const own = buildIdentityMetadata(source, tenant)
   const filtered = filterAnnotations(view, descriptor.hostAnnotations === 'translated' ? { metadata: {} } : source)
   const isLegacy = host !== undefined && isLegacyFormat(host)
+  const { labels: labelsOnHost = {}, annotations: annotationsOnHost = {} } = host?.metadata ?? {}
+  const patched = (source.metadata as PatchedMetadata)[PATCH_RECORD]
+  const ownLabels = limitKeys(
+    source.metadata.labels ?? {},
+    (key) =>
+      patched?.labels.has(key) === true ||
+      (host !== undefined && Object.hasOwn(labelsOnHost, translateLabelKey(view, key))),
+  )
+  const ownAnnotations = limitKeys(
+    filtered.annotations,
+    (key) => patched?.annotations.has(key) === true || Object.hasOwn(annotationsOnHost, key),
+  )
+  const omitted = ownLabels.omitted.length + ownAnnotations.omitted.length
+  const carried = omitted === 0 ? source : { metadata: { ...source.metadata, labels: ownLabels.kept } }
   const labels: StringMap = {
-    ...buildHostLabels(view, descriptor, source, host),
+    ...buildHostLabels(view, descriptor, carried, host),
     ...getPatchedLabels(source.metadata),
     ...(isLegacy && getLegacyKeys(descriptor, source.metadata.labels, host, annotations.managedLabels)),
   }
   for (const key of Object.keys(desired.metadata.labels ?? {})) delete labels[key]
   const hostAnnotations: StringMap = {
-    ...filtered.annotations,
+    ...ownAnnotations.kept,
+    ...(omitted > 0 && { [OMITTED_KEYS_ANNOTATION]: String(omitted) }),
     ...(isLegacy && getLegacyKeys(descriptor, source.metadata.annotations, host, annotations.managedAnnotations)),
     ...extra,
   }
@@ -84,7 +105,7 @@ export function applyMetadata(
   const last = host && parsePartHashes(host)
   const overruled: string[] = []
   for (const section of ['labels', 'annotations'] as const) {
-    const [wanted, actual] = [section === 'labels' ? labels : hostAnnotations, host?.metadata[section] ?? {}]
+    const [wanted, actual] = section === 'labels' ? [labels, labelsOnHost] : [hostAnnotations, annotationsOnHost]
     for (const key of Object.keys(wanted)) {
       const part = `${section}/${key}`
       // A key that the host added stays the host's: the tenant can neither replace it nor adopt and then remove it.
@@ -123,7 +144,8 @@ export function applyMetadata(
   const reservedLabels = Object.keys(source.metadata.labels ?? {}).filter(
     (key) => matches(view.rules.reservedLabels, key) && desired.metadata.labels?.[key] === undefined,
   )
-  return { object, droppedKeys: isLegacy ? [] : [...filtered.missed, ...reservedLabels], overruled }
+  const excess = [...describeOmittedKeys('labels', ownLabels), ...describeOmittedKeys('annotations', ownAnnotations)]
+  return { object, droppedKeys: isLegacy ? [] : [...filtered.missed, ...reservedLabels], overruled, excess }
 }
 
 /** Returns the tenant's keys that a host object in the legacy format has untranslated. Host tools may rely on them. */

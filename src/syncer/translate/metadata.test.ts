@@ -4,7 +4,6 @@ import fc from 'fast-check'
 import { tenantPod, tenantView } from '../fixture.ts'
 import { buildHostLabels, translateSelector, translateLabelKey } from './metadata.ts'
 import { descriptors } from '../resources/registry.ts'
-import { translateToHost } from '../resources/translation.ts'
 
 // prettier-ignore
 const KEYS = [
@@ -14,16 +13,6 @@ const KEYS = [
 
 for (const mode of ['namespaces', 'single'] as const) {
   const view = tenantView({ mode })
-
-  test(`${mode}: an object with 20,000 labels gets a warning and a host object within the limit on annotations`, () => {
-    const pod = tenantPod()
-    const host = translateToHost(view, 'Pod', pod).object!
-    const labels = Object.fromEntries(Array.from({ length: 20_000 }, (_, n) => [`k${n}`, '']))
-    const { object, warnings } = translateToHost(view, 'Pod', { ...pod, metadata: { ...pod.metadata, labels } }, host)
-    assert.ok(JSON.stringify(object!.metadata.annotations).length < 256 * 1024)
-    assert.equal(object!.metadata.labels!['tenantry.dev/cluster-uid'], view.tenant.uid)
-    assert.deepEqual(warnings, ['metadata.labels has 20000 labels, and at most 1000 reach the host: remove some'])
-  })
 
   test(`${mode}: translated label keys are distinct and valid, and never a key of the host or the syncer`, () => {
     const hostKeys = KEYS.map((key) => translateLabelKey(view, key))

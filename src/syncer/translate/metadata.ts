@@ -113,7 +113,7 @@ export function buildHostLabels(
   host?: KubeObject,
 ): StringMap {
   const { placement } = view.tenant
-  const own = limitLabels(metadata.labels ?? {})
+  const own = metadata.labels ?? {}
   if (hostLabels === 'grouping') {
     // Host controllers discover dashboards, clusters and certificates by label in all namespaces.
     const out = Object.create(null) as StringMap
@@ -164,21 +164,4 @@ export function filterAnnotations(
     else if (matches(WELL_KNOWN_HOST_ANNOTATIONS, key) && key !== SOURCE_RANGES_ANNOTATION) missed.push(key)
   }
   return { annotations, missed }
-}
-
-/** An annotation of the host object lists the keys of its labels, and the host allows 256 KiB of annotations. */
-export const MAX_LABELS = 1000
-
-export function checkLabelCount({ metadata }: KubeObject): string | undefined {
-  const count = Object.keys(metadata.labels ?? {}).length
-  if (count <= MAX_LABELS) return undefined
-  return `metadata.labels has ${count} labels, and at most ${MAX_LABELS} reach the host: remove some`
-}
-
-/** Rejecting the object instead would let a tenant freeze its host object against tightened rules. */
-function limitLabels(labels: StringMap): StringMap {
-  const keys = Object.keys(labels)
-  return keys.length <= MAX_LABELS
-    ? labels
-    : Object.fromEntries(keys.slice(0, MAX_LABELS).map((key) => [key, labels[key]!]))
 }

@@ -20,6 +20,7 @@ const MIRRORED = { annotations: { [VIEW_ANNOTATION]: 'host' } }
 const guardWith = (quota: ClusterQuota = {}): PodGuard => ({
   quota,
   findRejection: ({ spec }) => (/"(hostPID|privileged)":true/.test(JSON.stringify(spec)) ? 'breaks a rule' : undefined),
+  findUpdateRejection: ({ metadata }) => (metadata.labels?.['denied'] === undefined ? undefined : 'breaks a rule'),
 })
 
 async function start(t: TestContext, options?: TestAdapterOptions) {
@@ -67,7 +68,11 @@ test('the pod guard checks new pods, debug containers and any other change of a 
     etcd.update(`${PODS}a`, ({ spec }) => (spec.hostPID = true)),
     denied,
   )
-  assert.deepEqual(adapter.listFailures(), ['method="Txn",reason="rejected"} 3'])
+  await assertRejects(
+    etcd.update(`${PODS}a`, ({ metadata }) => (metadata.labels = { denied: '' })),
+    denied,
+  )
+  assert.deepEqual(adapter.listFailures(), ['method="Txn",reason="rejected"} 4'])
 
   await store(range, 'core/pods/default/earlier', pod('earlier', 'default', { hostPID: true }))
   assert.ok((await etcd.update(`${PODS}earlier`, ({ spec }) => (spec.containers[0].image = 'other'))).succeeded)

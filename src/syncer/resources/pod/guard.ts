@@ -1,5 +1,5 @@
 /** The admission check with which a virtual cluster's API server rejects pods that the host would never run. */
-import { checkLabelCount } from '../../translate/metadata.ts'
+import { checkLabelLimits } from '../../translate/key-limits.ts'
 import type { PodGuard } from '../../../apiserver/admission/pod-guard.ts'
 import type { ClusterQuota } from '../../../apiserver/cluster-quota/contract.ts'
 import { evaluate, violationText } from '../../../machinery/podsecurity/evaluate.ts'
@@ -60,11 +60,13 @@ export function createPodGuard(podRules: PodRules): PodGuard {
       if (broken !== undefined || wasOnHost(pod)) return broken
       return (
         checkContainerCount(pod) ??
-        checkLabelCount(pod) ??
+        checkLabelLimits(pod) ??
         checkPodHostRules(pod, within) ??
         findSelectorConflict(pod, isolation)
       )
     },
+    // After a resume or a fork, the host pod could lack the labels by which Services and NetworkPolicies select it.
+    findUpdateRejection: (pod, old) => (checkLabelLimits(old) === undefined ? checkLabelLimits(pod) : undefined),
     warning: (pod) => checkCsiDrivers(pod as Pod, within),
   }
 }
