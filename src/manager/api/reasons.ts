@@ -116,7 +116,8 @@ export const REASONS = {
     NotInstalled: '`spec.controlPlaneResources` has no effect, because the control plane is a child process.',
   },
   EngineChosen: {
-    Quiet: '`spec.engine: auto` runs the control plane packed, because the virtual cluster is neither busy nor large.',
+    Quiet:
+      '`spec.engine: auto` runs the control plane packed, because the virtual cluster has not been persistently busy or large.',
     Busy: 'The control plane is dedicated, because the virtual cluster has been persistently busy.',
     Large: 'The control plane is dedicated because of the size of its data.',
     Kept: 'The control plane was dedicated before, and stays so until the virtual cluster has been quiet for long enough.',

@@ -7,7 +7,7 @@ import type { Running } from '../cluster-runtime.ts'
 import type { Subject } from '../context.ts'
 
 const CAUSES: Readonly<Record<EngineChoice['reason'], string>> = {
-  Quiet: 'because the virtual cluster is neither busy nor large',
+  Quiet: 'because the virtual cluster has not been persistently busy or large',
   Busy: 'because the virtual cluster has been persistently busy',
   Large: `because the virtual cluster is large; a cluster moves at ${formatBytes(AUTO_ENGINE.largeBytes)} of data and can return below ${formatBytes(AUTO_ENGINE.smallBytes)}`,
   Kept: `until the virtual cluster has been quiet for ${AUTO_ENGINE.quietMs / 60_000} minutes`,

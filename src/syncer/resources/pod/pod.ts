@@ -74,7 +74,7 @@ export const pods: Descriptor<Pod> = {
     const node = chosen === undefined ? undefined : view.hostNode(chosen)
     if (chosen !== undefined && node === undefined)
       return {
-        rejected: `spec.nodeName is ${chosen}, which is not a node of the host cluster: remove the field, or name a host node`,
+        rejected: `spec.nodeName is ${chosen}, which is not a node of the host cluster: create the pod again without the field, or with a host node`,
       }
     const named = translatePodAnnotations(view, pod, host)
     if (named?.rejected !== undefined) return { rejected: named.rejected }
