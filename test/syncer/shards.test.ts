@@ -323,4 +323,22 @@ suite('shards', () => {
     await chain.host.client.create(resources.configmaps, { metadata }, at)
     await eventually('the failure is counted', () => second.holdShards([]).then(() => second.shardLabelFailures === 1))
   })
+
+  test('a syncer does not count a label as rejected because its cluster is being handed over', async () => {
+    const metadata = { ...holderOf(chain.uid).metadata, name: 'leaving' }
+    delete metadata.labels[LABEL]
+    await second.fence(chain.uid)
+    const before = second.shardLabelFailures
+    await chain.host.client.create(resources.configmaps, { metadata }, at)
+    await eventually('the syncer has the object', async () =>
+      JSON.stringify(await second.listAllHostObjects()).includes('"leaving"'),
+    )
+    await second.holdShards([])
+    second.unfence(chain.uid)
+    await eventually('the object gets its label', async () => {
+      await second.holdShards([])
+      return (await chain.host.client.get(resources.configmaps, 'leaving', at)).metadata.labels![LABEL] === `${SHARD}`
+    })
+    assert.equal(second.shardLabelFailures, before)
+  })
 })

@@ -1,10 +1,11 @@
 /** The syncer's access to the host: caches of the managed objects, and rate-limited writes with preconditions. */
+import { ClusterMovedError } from './cluster-moved.ts'
 import type { Clock } from '../../client/clock.ts'
 import type { CachedState, Client, DeleteQuery, Informer, InformerOptions, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { errors, isReason, StatusError } from '../../machinery/status.ts'
+import { isReason, StatusError } from '../../machinery/status.ts'
 import type { Descriptor, Tenant } from '../types.ts'
 import { identityOf, labels, MANAGED_SELECTOR } from '../identity.ts'
 import { listExtendedResources } from '../translate/node-resources.ts'
@@ -410,7 +411,7 @@ export class Host {
     let overloaded = false
     let sent: Promise<T> | undefined
     try {
-      if (this.#fenced.has(cluster)) throw errors.badRequest('the virtual cluster has moved to another replica')
+      if (this.#fenced.has(cluster)) throw new ClusterMovedError()
       this.#sending.set((sent = call()), cluster)
       return await sent
     } catch (error) {

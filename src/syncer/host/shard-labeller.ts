@@ -6,6 +6,7 @@ import type { Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
 import { identityOf, labels } from '../identity.ts'
+import { ClusterMovedError } from './cluster-moved.ts'
 import type { Host, HostKind } from './host.ts'
 import type { HostShards } from './shards.ts'
 
@@ -55,7 +56,8 @@ export class ShardLabeller {
         await this.#setLabel(this.#host.resource(kind, cluster), object, shard)
       } catch (error) {
         if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) continue
-        if (this.#shards.findHeld(cluster) !== shard) continue
+        // A handover fences a cluster before it gives up the shard.
+        if (error instanceof ClusterMovedError || this.#shards.findHeld(cluster) !== shard) continue
         this.failureCount++
         if (!(error instanceof StatusError) || error.code === 429 || error.code >= 500) throw error
         this.#rejected.add(object)
