@@ -11,7 +11,7 @@ import type { Outcome, PendingTracker } from '../work/tracker.ts'
 import { isTracked, type TrackedWork } from './pending/subjects.ts'
 
 export interface WorkerOptions {
-  /** Called when work fails, unless its last attempt left the same blocker. The work is retried. */
+  /** Called when work fails, unless the host has only repeated its rejection. The work is retried. */
   onError?(message: string, fields: Record<string, unknown>): void
   /** Called with the time (milliseconds) that work of a tenant waited in a queue. */
   onWait?(direction: Direction, tenant: Tenant, milliseconds: number): void
@@ -112,7 +112,8 @@ export class Workers {
       else if (!session.stopped) {
         const blocker = tracked && this.#context.describeFailure(tracked, error)
         // A tenant can cause a lasting rejection, whose retries would fill the log.
-        const isRepeated = blocker !== undefined && blocker.message === pending.get(flow, key)?.blocker?.message
+        const isRepeated =
+          blocker?.reason === 'SyncError' && blocker.message === pending.get(flow, key)?.blocker?.message
         if (!isRepeated && (!isTracked(item) || !isOrdinaryWait(error)))
           this.#options.onError?.(`sync ${direction} of ${key} failed`, {
             tenant: flow,
