@@ -246,4 +246,23 @@ suite('explain', () => {
     const { stderr } = await cli.run(`explain deployment/silent --cluster acme -n ${namespace} --kubeconfig ${file}`)
     assert.match(stderr, /has no pods: Deployment silent cannot create its ReplicaSet: .*only for masters/)
   })
+
+  test('explain gives one warning for the annotations beyond the limit, and blames no rule', async () => {
+    await run('wordy', { annotations: Object.fromEntries(Array.from({ length: 1500 }, (_, n) => [`a${n}`, ''])) })
+    const { stdout } = await cli.run(`explain pod/wordy --cluster acme --kubeconfig ${file}`)
+    assert.match(stdout, /at most 1000 annotations .* lacks 500 of them/)
+    assert.doesNotMatch(stdout, /rule annotations/)
+  })
+
+  test('explain names the rejection of a change that has only metadata', async () => {
+    await host.client.deleteCollection(resources.resourcequotas, { namespace: 'tenantry' })
+    await run('grown')
+    await eventually('the pod runs', async () => (await tenant.get(resources.pods, 'grown', at))['status'].podIP)
+    const body = { metadata: { annotations: { a: 'a'.repeat((256 << 10) - 1) } } }
+    await tenant.patch(resources.pods, 'grown', { type: 'merge', body }, at)
+    await eventually('the rejection blocks the pod', async () => {
+      const { stdout } = await cli.run(`explain pod/grown --cluster acme -o json --kubeconfig ${file}`)
+      return /the host rejects the object: .*shorten the annotations/.test(JSON.parse(stdout).blockers.join())
+    })
+  })
 })

@@ -1,6 +1,6 @@
 /** Describes, for `tenantry explain`, what keeps an object from being synced or becoming ready. */
 import type { KubeObject } from '../../machinery/object.ts'
-import { isApplied, touchedSince } from '../translate/last-applied.ts'
+import { diffMetadata, isApplied, omitSpecHashes, touchedSince } from '../translate/last-applied.ts'
 import { BLOCKING_REASONS } from '../work/warning-events.ts'
 import type { TenantUpdate, Descriptor, TenantView } from '../types.ts'
 import { identityOf } from '../identity.ts'
@@ -69,7 +69,9 @@ function describePendingWrites(inspected: InspectedObject, host: KubeObject): st
   if (desired !== undefined && !isApplied(desired, host)) {
     const touched = touchedSince(desired, host)
     const change = descriptor.buildPatch(keepHostAdditions(kind, desired, host), host, touched)
+    const metadata = omitSpecHashes(diffMetadata(desired, host), desired, host)
     const changes = [
+      ...(metadata === undefined ? [] : [{ body: { metadata } }]),
       ...(change === undefined ? [] : [change]),
       ...(descriptor.subresources?.(desired, host, touched) ?? []),
     ]

@@ -6,6 +6,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { Descriptor, TenantView } from '../types.ts'
 import { DOMAIN, identityOf } from '../identity.ts'
 import { toTenantEvent } from '../translate/event.ts'
+import type { OmittedKeys } from '../translate/key-limits.ts'
 import { translateLabelKey } from '../translate/metadata.ts'
 import { isOwnershipKey } from '../policy/host-keys.ts'
 import { traitsOf } from '../resources/traits.ts'
@@ -91,7 +92,7 @@ export function buildExplanation(known: InspectedObject): Explanation {
         // Host-assigned fields are never sent, so their absence is not a change.
         .filter((one) => !(isHostAssigned(one) && one.to === undefined))
         .map((one) => ({ ...one, why: getChangeReason(descriptor, one.path) })),
-      ...(desired === undefined ? [] : diffMetadata(view, descriptor, patched, desired)),
+      ...(desired === undefined ? [] : diffMetadata(view, descriptor, patched, desired, translated.omitted)),
     ].map((one) => redactSecretData(descriptor, one)),
     otherwise: (desired === undefined || !own ? [] : diffObjects(getBody(desired), getBody(host), ''))
       .map(trimLeadingDot)
@@ -140,17 +141,20 @@ const DROPPED_LABEL_REASON = 'controllers on the host select objects of this kin
 const ADDED_LABEL_REASON = 'tools on the host group objects by this label'
 const DROPPED_ANNOTATION_REASON = 'the host administrator does not allow this annotation (rule annotations)'
 
-/** Returns the changes to labels and annotations, except for those that the syncer adds for itself. */
+/** Returns the changes to labels and annotations, except for the syncer's own and for omitted ones, which share a warning. */
 function diffMetadata(
   view: TenantView,
   { explanation }: Descriptor,
   object: KubeObject,
   desired: KubeObject,
+  omitted: OmittedKeys | undefined,
 ): Change[] {
   const out: Change[] = []
+  const [omittedLabels, omittedAnnotations] = [new Set(omitted?.labels), new Set(omitted?.annotations)]
   const labels = desired.metadata.labels ?? {}
   const known = new Set<string>()
   for (const [key, value] of Object.entries(object.metadata.labels ?? {})) {
+    if (omittedLabels.has(key)) continue
     const hostKey = [key, translateLabelKey(view, key)].find((one) => labels[one] === value)
     // A label that a patch names is on the host under both keys.
     if (hostKey !== undefined) known.add(hostKey).add(translateLabelKey(view, key))
@@ -168,7 +172,7 @@ function diffMetadata(
     if (!known.has(key) && !isSyncerLabel(key))
       out.push({ path: joinFieldPath('metadata.labels', key), to: value, why: ADDED_LABEL_REASON })
   for (const [key, value] of Object.entries(object.metadata.annotations ?? {}))
-    if (desired.metadata.annotations?.[key] !== value && key !== LAST_APPLIED)
+    if (desired.metadata.annotations?.[key] !== value && key !== LAST_APPLIED && !omittedAnnotations.has(key))
       out.push({
         path: joinFieldPath('metadata.annotations', key),
         from: value,

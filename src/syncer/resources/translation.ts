@@ -1,5 +1,6 @@
 /** Translates a tenant object of any kind: the host's patches, the kind's own translation, then the syncer's metadata. */
 import type { KubeObject } from '../../machinery/object.ts'
+import { describeOmittedKeys, type OmittedKeys } from '../translate/key-limits.ts'
 import { applyMetadata } from '../translate/last-applied.ts'
 import { recordFields } from './host-additions.ts'
 import { dropForeignHostNames } from './publishing/allowed-host-names.ts'
@@ -23,6 +24,8 @@ export interface TranslationResult {
   readonly absent?: boolean
   /** Whether `spec.isolation.limits` keeps the object off the host. */
   readonly isHeldBack?: true
+  /** The labels and annotations that `object` lacks because of their limits. */
+  readonly omitted?: OmittedKeys
 }
 
 /**
@@ -62,15 +65,16 @@ export function translateToHost(
     object,
     droppedKeys: missed,
     overruled,
-    excess,
+    omitted,
   } = applyMetadata(descriptor, translation.object, cleaned?.object ?? patched, view, annotations, host)
   recordFields(kind, object)
-  const own = [...(translation.warnings ?? []), ...(cleaned?.warnings ?? []), ...excess]
+  const own = [...(translation.warnings ?? []), ...(cleaned?.warnings ?? []), ...describeOmittedKeys(omitted)]
   const warnings = overruled.length === 0 ? own : [...own, describeHostOwnedKeys(overruled)]
   // ConfigMaps and Secrets are on the host only to be mounted: no program there needs their annotations or labels.
   return {
     // The last-applied record has no defaults, so later translations neither remove nor change them.
     object: host === undefined ? complete(object) : object,
+    omitted,
     warnings:
       missed.length === 0 || traitsOf(kind).isSyncedOnReference === true
         ? warnings

@@ -49,6 +49,11 @@ for (const mode of ['namespaces', 'single'] as const) {
     )
   })
 
+  test(`${mode}: translateToHost does not count the labels that a ConfigMap never carries`, () => {
+    const metadata = { name: 'a', namespace: 'shop', uid: 'u-a', labels: buildMap(2000) }
+    assert.deepEqual(translateToHost(view, 'ConfigMap', { metadata }).warnings, [])
+  })
+
   test(`${mode}: translateToHost prefers annotations with a prefix to private ones`, () => {
     const key = 'kubectl.kubernetes.io/default-container'
     const { object } = translate({ annotations: { ...buildMap(2000), [key]: 'main' } })

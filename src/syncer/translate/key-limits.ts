@@ -12,7 +12,9 @@ const MAX_NAMED_KEYS = 5
 
 type Section = 'labels' | 'annotations'
 
-export interface LimitedKeys {
+export type OmittedKeys = Readonly<Record<Section, readonly string[]>>
+
+interface LimitedKeys {
   readonly kept: StringMap
   readonly omitted: readonly string[]
 }
@@ -51,12 +53,13 @@ export function limitKeys(map: StringMap, mustStay: (key: string) => boolean): L
 const describeLimits = (section: Section): string =>
   `at most ${MAX_KEYS} ${section} with ${MAX_KEY_BYTES} bytes of keys reach the host`
 
-export function describeOmittedKeys(section: Section, { omitted }: LimitedKeys): string[] {
-  if (omitted.length === 0) return []
-  const named = omitted.slice(0, MAX_NAMED_KEYS).join(', ')
-  return [
-    `metadata.${section}: ${describeLimits(section)}, so it lacks ${omitted.length} of them, such as ${named}: remove some`,
-  ]
+export function describeOmittedKeys(omitted: OmittedKeys): string[] {
+  return (['labels', 'annotations'] as const).flatMap((section) => {
+    const keys = omitted[section]
+    if (keys.length === 0) return []
+    const named = keys.slice(0, MAX_NAMED_KEYS).join(', ')
+    return `metadata.${section}: ${describeLimits(section)}, so it lacks ${keys.length} of them, such as ${named}: remove some`
+  })
 }
 
 /** Returns why not all labels of an object would reach the host. */

@@ -9,7 +9,7 @@ import { hash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { Descriptor, TenantView, IsPartChanged } from '../types.ts'
 import { annotations, DOMAIN, buildIdentityMetadata, labels as labelKeys } from '../identity.ts'
-import { describeOmittedKeys, limitKeys } from './key-limits.ts'
+import { limitKeys, type OmittedKeys } from './key-limits.ts'
 import { filterAnnotations, buildHostLabels, getPatchedLabels, translateLabelKey } from './metadata.ts'
 import { isOwnershipKey, PATCH_RECORD, type PatchedMetadata } from '../policy/host-keys.ts'
 import { matches } from '../policy/host-rules.ts'
@@ -52,8 +52,8 @@ export interface MetadataResult {
   readonly droppedKeys: readonly string[]
   /** Labels and annotations that the host added first, with another value than the tenant's. */
   readonly overruled: readonly string[]
-  /** Warnings about labels and annotations that exceed the limits. */
-  readonly excess: readonly string[]
+  /** Labels and annotations that exceed the limits. */
+  readonly omitted: OmittedKeys
 }
 
 /**
@@ -78,7 +78,8 @@ export function applyMetadata(
   const { labels: labelsOnHost = {}, annotations: annotationsOnHost = {} } = host?.metadata ?? {}
   const patched = (source.metadata as PatchedMetadata)[PATCH_RECORD]
   const ownLabels = limitKeys(
-    source.metadata.labels ?? {},
+    // Labels that this kind never carries do not count.
+    descriptor.hostLabels === 'grouping' ? buildHostLabels(view, descriptor, source) : (source.metadata.labels ?? {}),
     (key) =>
       patched?.labels.has(key) === true ||
       (host !== undefined && Object.hasOwn(labelsOnHost, translateLabelKey(view, key))),
@@ -87,8 +88,8 @@ export function applyMetadata(
     filtered.annotations,
     (key) => patched?.annotations.has(key) === true || Object.hasOwn(annotationsOnHost, key),
   )
-  const omitted = ownLabels.omitted.length + ownAnnotations.omitted.length
-  const carried = omitted === 0 ? source : { metadata: { ...source.metadata, labels: ownLabels.kept } }
+  const omittedCount = ownLabels.omitted.length + ownAnnotations.omitted.length
+  const carried = omittedCount === 0 ? source : { metadata: { ...source.metadata, labels: ownLabels.kept } }
   const labels: StringMap = {
     ...buildHostLabels(view, descriptor, carried, host),
     ...getPatchedLabels(source.metadata),
@@ -97,7 +98,7 @@ export function applyMetadata(
   for (const key of Object.keys(desired.metadata.labels ?? {})) delete labels[key]
   const hostAnnotations: StringMap = {
     ...ownAnnotations.kept,
-    ...(omitted > 0 && { [OMITTED_KEYS_ANNOTATION]: String(omitted) }),
+    ...(omittedCount > 0 && { [OMITTED_KEYS_ANNOTATION]: String(omittedCount) }),
     ...(isLegacy && getLegacyKeys(descriptor, source.metadata.annotations, host, annotations.managedAnnotations)),
     ...extra,
   }
@@ -144,8 +145,8 @@ export function applyMetadata(
   const reservedLabels = Object.keys(source.metadata.labels ?? {}).filter(
     (key) => matches(view.rules.reservedLabels, key) && desired.metadata.labels?.[key] === undefined,
   )
-  const excess = [...describeOmittedKeys('labels', ownLabels), ...describeOmittedKeys('annotations', ownAnnotations)]
-  return { object, droppedKeys: isLegacy ? [] : [...filtered.missed, ...reservedLabels], overruled, excess }
+  const omitted = { labels: ownLabels.omitted, annotations: ownAnnotations.omitted }
+  return { object, droppedKeys: isLegacy ? [] : [...filtered.missed, ...reservedLabels], overruled, omitted }
 }
 
 /** Returns the tenant's keys that a host object in the legacy format has untranslated. Host tools may rely on them. */

@@ -70,6 +70,8 @@ export function describeError(error: unknown, rename: (message: string) => strin
     return delayed(
       `the rule serviceAccount names the ServiceAccount ${ruleAccount}, which the pod's host namespace lacks: have the host administrator create it, or correct the rule`,
     )
+  if (message.includes('metadata.annotations: Too long'))
+    return { reason: 'SyncError', message: `${message}, including those that the syncer adds: shorten the annotations` }
   if (REJECTION_CODES.has(error.code) && !TRANSIENT_REJECTION.test(message)) return { reason: 'SyncError', message }
   const what = isUnavailable(error)
     ? "the host's API server is unavailable or overloaded"
