@@ -27,6 +27,7 @@ import { DEFAULT_DNS_PORT_RANGES } from '../../src/manager/networking/dns-ports.
 import { KUBELET_LIMITS } from '../../src/manager/pod-proxy/kubelet/kubelets.ts'
 import { AUTO_ENGINE } from '../../src/manager/lifecycle/auto-engine.ts'
 import { BUDGET_SHARE, MANAGER_BYTES } from '../../src/manager/memory/shares.ts'
+import { MAX_CONDITION_MESSAGE_LENGTH } from '../../src/manager/api/conditions.ts'
 import { DEFAULT_STORE_LIMIT } from '../../src/manager/api/store-limit.ts'
 import { JOB_MEMORY_BYTES } from '../../src/cluster/jobs/contract.ts'
 import { MAX_JOBS } from '../../src/cluster/jobs/run.ts'
@@ -59,6 +60,11 @@ const mebibytes = (value: number): string => `${number(value / 2 ** 20)} MiB`
 /** Each row has the subject, its limit, and the behaviour past the limit. */
 export const limits: readonly (readonly [subject: string, limit: string, pastLimit: string])[] = [
   ['Length of a virtual cluster name', `${number(MAX_NAME_LENGTH)} characters`, 'Rejected as invalid'],
+  [
+    'Message of a condition of a VirtualCluster or a class',
+    `${number(MAX_CONDITION_MESSAGE_LENGTH)} characters`,
+    'The middle is omitted',
+  ],
   [
     'Patterns in each list of `spec.sleep.ignoreClients`',
     `${MAX_CLIENT_PATTERNS}, of ${MAX_CLIENT_PATTERN_LENGTH} characters each`,

@@ -210,3 +210,40 @@ test('a paused cluster follows its class, so that a new deletionProtection rejec
   await eventually('the class is in force', async () => (await host.get('resting')).status.class.generation === 2)
   await assert.rejects(host.client.delete(resources.virtualclusters, 'resting', at), /has deletionProtection/)
 })
+
+test('a spec with megabytes of validation errors fails with a short message, and the last valid spec stays', async () => {
+  const audit = { policy: { rules: Array.from({ length: 100_000 }, () => ({})) } }
+  await create('verbose')
+  await patch('verbose', { spec: { audit } })
+  await waitForReason(host, 'verbose', 'PreviousInForce', 'SpecValid')
+  const { message } = await readCondition(host, 'verbose', 'SpecValid')
+  assert.match(message, /^spec\.audit\.policy: \[rules\[0\]\.level.* characters omitted.*spec stays in force$/)
+  await host.create('verbose-new', { spec: { audit } })
+  await waitForReason(host, 'verbose-new', 'Invalid', 'Ready')
+})
+
+test('a status that the host rejects is reported as an event', async () => {
+  const metadata = { name: 'no-status' }
+  const resourceRules = [
+    { apiGroups: ['tenantry.dev'], apiVersions: ['*'], operations: ['UPDATE'], resources: ['virtualclusters/status'] },
+  ]
+  const validations = [{ expression: "object.metadata.name != 'mute'", message: 'no status for mute' }]
+  await create('mute')
+  await host.client.create(resources.validatingadmissionpolicies, {
+    metadata,
+    spec: { matchConstraints: { resourceRules }, validations },
+  })
+  await host.client.create(resources.validatingadmissionpolicybindings, {
+    metadata,
+    spec: { policyName: metadata.name, validationActions: ['Deny'] },
+  })
+  await patch('mute', { spec: { storeLimit: '100Mi' } })
+  await eventually('the event is recorded', async () => {
+    const { items } = await host.client.list(resources.events, at)
+    const event = items.find(({ involvedObject, reason }) => involvedObject.name === 'mute' && reason === 'Failed')
+    assert.match(event.message, /^the status is outdated, because the host rejects it: .*no status for mute/)
+    return true
+  })
+  await host.client.delete(resources.validatingadmissionpolicybindings, metadata.name)
+  await eventually('the status is current', async () => (await host.get('mute')).status.observedGeneration === 2)
+})

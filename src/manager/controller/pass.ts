@@ -1,8 +1,8 @@
 /** One reconciliation: observes, plans, converges and writes the status, until the plan names the state that was reached. */
-import { isTerminating } from '../../client/errors.ts'
+import { isTerminating, isUnavailable } from '../../client/errors.ts'
 import { formatDocsLink } from '../../build/links.ts'
 import { messageOf } from '../../controllers/errors.ts'
-import { isReason } from '../../machinery/status.ts'
+import { isReason, StatusError } from '../../machinery/status.ts'
 import { isStoreFull } from '../../store/error.ts'
 import { ACCEPT_VERSION_ANNOTATION, isVersionAccepted } from '../api/kubernetes.ts'
 import { readIncident, readStop } from '../api/lifecycle.ts'
@@ -35,6 +35,12 @@ export function describeDesired({ metadata, spec }: VirtualCluster, choice: Sett
     spec: choice.spec,
     problem: choice.problem,
   }
+}
+
+/** An admission policy, a webhook or the size of the object can keep every status from being stored. */
+function isLastingRejection(error: unknown): error is StatusError {
+  if (!(error instanceof StatusError) || isUnavailable(error)) return false
+  return !isReason(error, 'Conflict') && !isReason(error, 'NotFound')
 }
 
 export class Pass {
@@ -114,7 +120,15 @@ export class Pass {
     const message = isTerminating(error)
       ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see ${formatDocsLink('operations/backup-and-restore.md#undo-the-deletion-of-a-virtualcluster-the-crd-or-the-namespace')}`
       : messageOf(error)
-    await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
+    try {
+      await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
+    } catch (failure) {
+      if (isLastingRejection(failure)) {
+        const cause = `the status is outdated, because the host rejects it: ${failure.message}`
+        this.#context.event(object, 'Warning', 'Failed', cause)
+      }
+      throw failure
+    }
   }
 
   async #saveSpec(valid: ValidSpec): Promise<void> {
