@@ -2,10 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import { createFairQueue } from '../../client/fair-queue.ts'
+import { errors } from '../../machinery/status.ts'
 import { ReconcileQueue } from './queue.ts'
 
-function startQueue(t, { count, metadata = {}, clock = { steady: () => 0 }, reconcile }) {
-  const queue = new ReconcileQueue({ queue: createFairQueue(), clock, runIfHeld: (_, work) => work(t.signal) })
+function startQueue(t, { count, metadata = {}, clock = { steady: () => 0 }, reconcile, log }) {
+  const queue = new ReconcileQueue({ queue: createFairQueue(), clock, log, runIfHeld: (_, work) => work(t.signal) })
   for (let i = 0; i < count; i++) queue.add({ namespace: 'team', name: `t-${i}` })
   queue.start(2, { reconciler: { reconcile }, virtualClusters: { get: () => ({ metadata }) } })
   t.after(() => queue.close())
@@ -27,4 +28,23 @@ test('ReconcileQueue occupies a worker with a deletion only until its purge star
   purges[0]()
   await yieldToOthers()
   assert.equal(purges.length, 3)
+})
+
+async function readWarnings(t, error, metadata) {
+  const warnings = new Set()
+  const log = { warn: (message) => warnings.add(message) }
+  startQueue(t, { count: 1, metadata, log, reconcile: () => Promise.reject(error) })
+  await yieldToOthers()
+  return [...warnings]
+}
+
+test('ReconcileQueue logs a failure, unless the VirtualCluster itself is gone', async (t) => {
+  const notFound = (name) => errors.notFound({ group: 'tenantry.dev', resource: 'virtualclusters' }, name)
+  assert.deepEqual(await readWarnings(t, notFound('t-0')), [])
+  assert.deepEqual(await readWarnings(t, notFound('source')), ['virtual cluster team/t-0 is not ready yet'])
+})
+
+test('ReconcileQueue logs the failure of a deletion as such', async (t) => {
+  const warnings = await readWarnings(t, new Error('refused'), { deletionTimestamp: '2030-01-01T00:00:00Z' })
+  assert.deepEqual(warnings, ['virtual cluster team/t-0 is not deleted yet'])
 })

@@ -5,6 +5,7 @@ import type { FairQueue, Taken } from '../../client/queue.ts'
 import { TimeBudget } from '../../store/time-budget.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
+import { getErrorMessage, isReason } from '../../machinery/status.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import { isDeletionConfirmed } from '../api/deletion.ts'
 import { getEffectiveSpec } from '../api/effective-spec.ts'
@@ -155,14 +156,21 @@ export class ReconcileQueue {
       queue.forget(flow, key)
     } catch (error) {
       if (signal.aborted) return
-      log.warn(`virtual cluster ${flow} is not ready yet`, {
-        error: error instanceof Error ? error.message : String(error),
-      })
+      const state = object !== undefined && object.metadata.deletionTimestamp === undefined ? 'ready' : 'deleted'
+      if (!isGone(error, item))
+        log.warn(`virtual cluster ${flow} is not ${state} yet`, { error: getErrorMessage(error) })
       queue.retry(flow, key, item)
     } finally {
       taken.done()
     }
   }
+}
+
+/** A reconciliation can start from the cache after the host has removed the VirtualCluster. */
+function isGone(error: unknown, { name }: Owner): boolean {
+  if (!isReason(error, 'NotFound')) return false
+  const { details } = error.status
+  return details?.kind === 'virtualclusters' && details.name === name
 }
 
 /** The values that this manager writes to the annotations of a VirtualCluster and to `status.replica`. */
