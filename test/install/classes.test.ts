@@ -207,6 +207,21 @@ for (const [server, start, skip] of isFull ? HOSTS : HOSTS.slice(0, 1))
       )
     })
 
+    test('a class that is too large for the policy grants nothing, and the other classes stay up to date', async () => {
+      const readReady = async (name: string) => (await admin.get(classes, name)).status.conditions[0]
+      const isolation = { tolerations: Array.from({ length: 5000 }, (_, i) => ({ key: `k${i}`, operator: 'Exists' })) }
+      await admin.create(classes, { metadata: { name: 'huge' }, spec: { defaults: { weight: 5, isolation } } })
+      const { reason, message } = await eventually('the class is reported', () => readReady('huge'))
+      assert.match(`${reason}: ${message}`, /^PolicyOutdated: .*the class is too large.*ConfigMaps/)
+      await admin.create(classes, { metadata: { name: 'tiny' }, spec: { defaults: { weight: 5 } } })
+      await eventually('the new class is in force', () => create({ className: 'tiny', weight: 5 }))
+      await editClass('tiny', { spec: { defaults: { weight: 2 } } })
+      await soonDenied(() => create({ className: 'tiny', weight: 5 }), 'weight')
+      await eventually('the new class is valid', async () => (await readReady('tiny')).reason === 'Valid')
+      await denied(create({ className: 'huge', weight: 5 }), 'weight')
+      for (const name of ['huge', 'tiny']) await admin.delete(classes, name)
+    })
+
     test('an invalid class is rejected with the field named', async () => {
       for (const [spec, message] of INVALID)
         await assert.rejects(admin.create(classes, { metadata: { name: 'invalid' }, spec }, { dryRun: true }), message)

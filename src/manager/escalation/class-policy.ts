@@ -14,8 +14,9 @@ import { isReason } from '../../machinery/status.ts'
 import type { NamedExpression, Validation } from './cel.ts'
 import { EMPTY_TABLE, type ClassTable } from './class-expressions.ts'
 import { buildVariables, VALIDATIONS } from './expressions.ts'
+import { fitClasses } from './fit-classes.ts'
 import { hasVariables, toleratesVariables } from './host-variables.ts'
-import { buildInlineValidations, fitInlineValidations } from './inline-policy.ts'
+import { buildInlineValidations } from './inline-policy.ts'
 import { BINDINGS, CLASS_POLICY_NAME, findDefaults, POLICIES, POLICY_API_VERSION, POLICY_NAME } from './policy.ts'
 
 const FIELD_MANAGER = 'tenantry-classes'
@@ -159,11 +160,10 @@ function buildCopy(policy: KubeObject, table: ClassTable, mayUseVariables: boole
     ({ expression, messageExpression = '' }) =>
       !own.has(expression) && !(hasVariables(policy) && /\bvariables\b/.test(`${expression} ${messageExpression}`)),
   )
-  if (mayUseVariables)
-    return {
-      spec: { ...rest, variables: buildVariables(defaults, table), validations: [...VALIDATIONS, ...added] },
-      omitted: [],
-    }
-  const { validations, omitted } = fitInlineValidations(defaults, table)
-  return { spec: { ...rest, validations: [...validations, ...added] }, omitted }
+  if (mayUseVariables) {
+    const { entries, omitted } = fitClasses(table, (fitting) => buildVariables(defaults, fitting))
+    return { spec: { ...rest, variables: entries, validations: [...VALIDATIONS, ...added] }, omitted }
+  }
+  const { entries, omitted } = fitClasses(table, (fitting) => buildInlineValidations(defaults, fitting))
+  return { spec: { ...rest, validations: [...entries, ...added] }, omitted }
 }

@@ -4,7 +4,8 @@ import { compile } from '../../machinery/cel/compile.ts'
 import { parseLabelSelector } from '../../machinery/selector/labels.ts'
 import { deny } from './cel.ts'
 import { formatCelLiteral } from './defaults.ts'
-import { buildInlineValidations, fitInlineValidations } from './inline-policy.ts'
+import { fitClasses } from './fit-classes.ts'
+import { buildInlineValidations } from './inline-policy.ts'
 import { buildInlineTable } from './inline-table.ts'
 import { findInlinedVariable, indexVariables, inlineValidation } from './inline-variables.ts'
 
@@ -78,11 +79,11 @@ test('buildInlineValidations needs no more dyn() calls for 100 classes than for 
   assert.equal(countCalls(100), countCalls(2))
 })
 
-test('fitInlineValidations holds 100 classes of 2 KB, and omits only large classes from a policy that is too large', () => {
+test('fitClasses holds 100 classes of 2 KB, and omits only large classes from a policy that is too large', () => {
   const fit = (count, getSize) =>
-    fitInlineValidations(
-      '{}',
+    fitClasses(
       buildTable(count, (i) => ({ init: { manifests: [{ inline: `${i}`.padEnd(getSize(i)) }] } })),
+      (table) => buildInlineValidations('{}', table),
     )
   assert.deepEqual(fit(100, () => 2000).omitted, [])
   assert.deepEqual(fit(10, (i) => (i < 6 ? 60_000 - i : 100)).omitted, ['c0', 'c1'])

@@ -6,13 +6,9 @@ import { VARIABLES_UNTYPED, type Validation } from './cel.ts'
 import { EMPTY_TABLE, sortByName, type ClassTable } from './class-expressions.ts'
 import { formatCelLiteral } from './defaults.ts'
 import { buildVariables, VALIDATIONS } from './expressions.ts'
+import { MAX_EXPRESSION_CHARACTERS } from './fit-classes.ts'
 import { buildInlineTable } from './inline-table.ts'
 import { indexVariables, inlineValidation, listReferences, type Variables } from './inline-variables.ts'
-
-/** The limit of the CEL parser. */
-const MAX_EXPRESSION_CHARACTERS = 100_000
-/** etcd accepts 1.5 MiB by default, which also has to hold the metadata and the status. */
-const MAX_VALIDATIONS_BYTES = 1.25 * 2 ** 20
 
 /** The variables through which all others read the defaults of a class. */
 const SPECS = ['defaultSpec', 'oldSpec', 'newSpec']
@@ -70,27 +66,4 @@ export function buildInlineValidations(defaults: string, table: ClassTable = EMP
     }
     return split(selectUsed(sortByName(table.valid), usage), [])
   })
-}
-
-export interface FittedValidations {
-  readonly validations: readonly Validation[]
-  /** The names of the classes that the policy treats as unknown, so that only `escalate` allows an override. */
-  readonly omitted: readonly string[]
-}
-
-/** Leaves out the largest classes until a host can store the policy, so that the other classes stay up to date. */
-export function fitInlineValidations(defaults: string, table: ClassTable): FittedValidations {
-  const largestFirst = sortByName(table.valid)
-    .map((entry) => ({ entry, size: formatCelLiteral(entry.defaults).length }))
-    .toSorted((a, b) => b.size - a.size)
-    .map(({ entry }) => entry)
-  // The step grows, because each attempt builds the whole policy.
-  for (let count = 0; ; count += 1 + Math.floor(count / 4)) {
-    const valid = largestFirst.slice(count)
-    const validations = buildInlineValidations(defaults, { ...table, valid })
-    const texts = validations.flatMap(({ expression, messageExpression = '' }) => [expression, messageExpression])
-    const fits = validations.every(isParsable) && Buffer.byteLength(texts.join('')) <= MAX_VALIDATIONS_BYTES
-    if (fits || valid.length === 0)
-      return { validations, omitted: largestFirst.slice(0, count).map(({ name }) => name) }
-  }
 }

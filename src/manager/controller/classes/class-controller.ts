@@ -36,7 +36,7 @@ type Readiness = readonly [reason: keyof typeof CLASS_REASONS, message: string]
 const KEY = 'classes'
 const MAX_LISTED_NAMES = 10
 const TOO_LARGE =
-  'the class does not fit into it on a host before Kubernetes 1.35, so users need the verb "escalate" to set further fields; move inline content of spec.defaults into ConfigMaps, or delete other classes'
+  'the class is too large for it, so users need the verb "escalate" to set further fields; move inline content of spec.defaults into ConfigMaps, or delete other classes'
 
 export class ClassController {
   readonly #options: ClassControllerOptions
