@@ -76,3 +76,21 @@ test('resolveIsolation applies the default podSecurity to every profile but trus
     /podSecurity is "strict"; it must be one of privileged/,
   )
 })
+
+test('resolveIsolation names the first toleration or node label for which the host would reject every pod', () => {
+  const valid = { key: 'a', operator: 'Exists' }
+  for (const [isolation, message] of [
+    [
+      { tolerations: [valid, { key: 'a', operator: 'X' }] },
+      /^spec\.isolation\.tolerations\[1\]\.operator: Unsupported value: "X"/,
+    ],
+    [{ tolerations: [{ key: 'gpu', value: true }] }, /^spec\.isolation\.tolerations\[0\]\.value must be a string/],
+    [{ nodeSelector: { pool: 'a b' } }, /^spec\.isolation\.nodeSelector: Invalid value: "a b"/],
+  ])
+    assert.throws(
+      () => resolveIsolation(isolation, owner),
+      (error) => error instanceof IsolationError && message.test(error.message),
+    )
+  const tolerations = [valid, { operator: 'Exists' }, { key: 'sla', operator: 'Gt', value: '900' }]
+  assert.deepEqual(resolveIsolation({ tolerations }, owner).tolerations, tolerations)
+})

@@ -5,7 +5,10 @@
  * (`admission/pod-guard.ts`). The syncer checks each pod again before creating it on the host, and applies the policy's
  * placement whatever the tenant specified (`syncer/policy/isolation.ts`).
  */
+import type { FieldError } from '../../machinery/field.ts'
+import { labels as validateLabels } from '../../machinery/kinds/labels.ts'
 import { networkPolicyRules } from '../../machinery/kinds/networking/policy.ts'
+import { tolerations as validateTolerations } from '../../machinery/kinds/pod/placement.ts'
 import type { Level } from '../../machinery/podsecurity/policy.ts'
 import type { NetworkIsolation } from '../../syncer/policy/network-isolation.ts'
 import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
@@ -50,6 +53,7 @@ export function resolveIsolation(
   const { networkPolicy, ...policy } = { ...PROFILES[profile](owner, own, defaults), ...omitNullish(given) }
   try {
     const network = networkPolicy && validateNetworkPolicy(networkPolicy)
+    validatePlacement(policy)
     if (policy.services === 'node' && defaults.gate === undefined) throw new Error(NO_NODE_AGENT_MESSAGE)
     return {
       ...policy,
@@ -92,6 +96,27 @@ function validateNetworkPolicy(network: NetworkIsolation): NetworkIsolation | un
     }
   }
   return network.enabled === false ? undefined : { enabled: true, ...network }
+}
+
+/** The host would reject every pod. @throws Error that names the first invalid field */
+function validatePlacement({
+  nodeSelector = {},
+  tolerations = [],
+}: Pick<IsolationPolicy, 'nodeSelector' | 'tolerations'>): void {
+  const errors: FieldError[] = []
+  validateLabels(nodeSelector, 'nodeSelector', errors)
+  // The CRD has no schema for a toleration.
+  for (const [i, toleration] of tolerations.entries())
+    for (const field of ['key', 'operator', 'value', 'effect'] as const)
+      if (typeof (toleration[field] ?? '') !== 'string')
+        throw new Error(`tolerations[${i}].${field} must be a string; put it in quotes`)
+  // The feature gates of the host decide whether it accepts a comparison.
+  const known = tolerations.map((one) =>
+    one.operator === 'Lt' || one.operator === 'Gt' ? { ...one, operator: 'Exists', value: '' } : one,
+  )
+  validateTolerations(known, 'tolerations', errors)
+  const [first] = errors
+  if (first !== undefined) throw new Error(`${first.field}: ${first.message}`)
 }
 
 const LEVELS: readonly Level[] = ['privileged', 'baseline', 'restricted']
