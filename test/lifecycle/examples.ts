@@ -113,6 +113,13 @@ export const EXAMPLES: Examples = {
     ['joinClass', 'a'],
     ['resume', 'a'],
   ],
+  'an outdated state keeps its revision when a pause deletes the pod that has shown it': [
+    ['create', 'a'],
+    ['addPod', 'a'],
+    ['outdateState', 'a'],
+    ['pause', 'a', { hasty: true }],
+    ['setClockAhead', 'a'],
+  ],
   'the previous API server starts after a failed one has restored the backup': [
     ['create', 'a'],
     ['backUp', 'a'],

@@ -220,6 +220,11 @@ test('a spec with megabytes of validation errors fails with a short message, and
   assert.match(message, /^spec\.audit\.policy: \[rules\[0\]\.level.* characters omitted.*spec stays in force$/)
   await host.create('verbose-new', { spec: { audit } })
   await waitForReason(host, 'verbose-new', 'Invalid', 'Ready')
+  await patch('verbose', { spec: { paused: true } })
+  await host.phase('verbose', 'Paused')
+  const rows = (await run('list')).stdout.split('\n').filter((row) => row.startsWith('verbose'))
+  assert.equal(rows.length, 2)
+  for (const row of rows) assert.match(row, /^.{0,300}spec\.audit\.policy.{0,1000} see "tenantry status"$/)
 })
 
 test('a status that the host rejects is reported as an event', async () => {
@@ -227,8 +232,9 @@ test('a status that the host rejects is reported as an event', async () => {
   const resourceRules = [
     { apiGroups: ['tenantry.dev'], apiVersions: ['*'], operations: ['UPDATE'], resources: ['virtualclusters/status'] },
   ]
-  const validations = [{ expression: "object.metadata.name != 'mute'", message: 'no status for mute' }]
+  const validations = [{ expression: "!object.metadata.name.startsWith('mute')", message: 'no status for mute' }]
   await create('mute')
+  await create('mute-deleted')
   await host.client.create(resources.validatingadmissionpolicies, {
     metadata,
     spec: { matchConstraints: { resourceRules }, validations },
@@ -238,12 +244,45 @@ test('a status that the host rejects is reported as an event', async () => {
     spec: { policyName: metadata.name, validationActions: ['Deny'] },
   })
   await patch('mute', { spec: { storeLimit: '100Mi' } })
-  await eventually('the event is recorded', async () => {
-    const { items } = await host.client.list(resources.events, at)
-    const event = items.find(({ involvedObject, reason }) => involvedObject.name === 'mute' && reason === 'Failed')
-    assert.match(event.message, /^the status is outdated, because the host rejects it: .*no status for mute/)
-    return true
-  })
+  await host.client.delete(resources.virtualclusters, 'mute-deleted', at)
+  for (const name of ['mute', 'mute-deleted'])
+    await eventually(`${name} has an event`, async () => {
+      const { items } = await host.client.list(resources.events, at)
+      const event = items.find(({ involvedObject, reason }) => involvedObject.name === name && reason === 'Failed')
+      assert.match(event.message, /^the status is outdated, because the host rejects it: .*no status for mute/)
+      return true
+    })
+  assert.match((await run('status mute')).stderr, /does not show the latest change.*--for virtualcluster\/mute/)
   await host.client.delete(resources.validatingadmissionpolicybindings, metadata.name)
   await eventually('the status is current', async () => (await host.get('mute')).status.observedGeneration === 2)
+  assert.doesNotMatch((await run('status mute')).stderr, /latest change/)
+})
+
+test('a pause does not clear StateOutdated, although it deletes the host pods that show the newer revision', async () => {
+  await restart()
+  await create('witness')
+  const admin = await connect('witness')
+  await deploy(admin)
+  await running(admin, 2)
+  // Only the pod is newer than the copy.
+  cpSync(host.path('data'), host.path('podless'), { recursive: true })
+  await admin.create(
+    resources.pods,
+    { metadata: { name: 'new' }, spec: web.spec.template.spec },
+    { namespace: 'default' },
+  )
+  await running(admin, 3)
+  await restart('podless')
+  await waitForReason(host, 'witness', 'StateOutdated', 'Ready')
+  const { message } = await readCondition(host, 'witness', 'Ready')
+  await patch('witness', { spec: { paused: true } })
+  await eventually('the pods have ended', async () => (await host.get('witness')).status.lifecycle?.stop?.drained)
+  await patch('witness', { spec: { paused: false } })
+  await restart('podless')
+  assert.equal(await getPhase('witness'), 'Waiting')
+  assert.equal((await readCondition(host, 'witness', 'Ready')).message, message)
+  await patch('witness', { metadata: { annotations: { 'tenantry.dev/lost-state': 'discard' } } })
+  await host.phase('witness', 'Running')
+  await restart('podless')
+  assert.equal(await getPhase('witness'), 'Running')
 })

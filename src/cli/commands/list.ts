@@ -16,6 +16,8 @@ import { checkManagerLease } from '../../operations/manager-liveness.ts'
 
 const FORMATS = ['table', 'wide', 'name', 'json', 'yaml']
 
+const MAX_REASON_LENGTH = 1000
+
 export const command: Command = {
   name: 'list',
   summary: 'list the virtual clusters of a host',
@@ -114,7 +116,12 @@ function describeReason(object: VirtualCluster): string {
   const { status } = object
   if (status?.phase === undefined) return 'no manager has reconciled it yet'
   const ready = status.conditions?.find(({ type }) => type === 'Ready')
-  return (ready?.status === 'False' ? ready : findUnappliedVersion(object))?.message.replaceAll('\n', ' ') ?? ''
+  const cause = ready?.status === 'False' ? ready : findUnappliedVersion(object)
+  // The condition Ready of a stopped cluster does not mention an invalid spec.
+  const isStopped = status.phase === 'Paused' || status.phase === 'Sleeping'
+  const spec = isStopped ? status.conditions?.find(({ type }) => type === 'SpecValid') : undefined
+  const text = [cause, spec].flatMap((condition) => condition?.message.replaceAll('\n', ' ') ?? []).join('; ')
+  return text.length > MAX_REASON_LENGTH ? `${text.slice(0, MAX_REASON_LENGTH)}… see "tenantry status"` : text
 }
 
 async function countPods(host: Client): Promise<PodCounter> {

@@ -75,13 +75,20 @@ export const command: Command = {
               ),
         ].join('\n'),
       )
-      const managerWarning = await checkManagerLease(host.client)
-      if (managerWarning !== undefined) printMessage(managerWarning)
+      const warning = (await checkManagerLease(host.client)) ?? checkObservedGeneration(object)
+      if (warning !== undefined) printMessage(warning)
       return 0
     } catch (error) {
       throw toCliError(error, `cannot show virtual cluster "${name}"`)
     }
   },
+}
+
+/** Only an event can say that the host rejects the status. */
+function checkObservedGeneration({ metadata, status }: VirtualCluster): string | undefined {
+  if (status?.observedGeneration === metadata.generation) return undefined
+  const events = `kubectl events --namespace ${metadata.namespace!} --for virtualcluster/${metadata.name!}`
+  return `warning: the status does not show the latest change yet; if that lasts, see "${events}" on the host`
 }
 
 interface Footprint {

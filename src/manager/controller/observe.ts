@@ -11,7 +11,7 @@ import { isForkPending } from '../runtime/actions/fork.ts'
 import { wasUsedSince } from '../runtime/actions/sleep.ts'
 import type { ClusterRuntime } from '../runtime/cluster-runtime.ts'
 import type { ReconcileContext, Subject } from '../runtime/context.ts'
-import { explainOutdated } from '../state/outdated.ts'
+import { describeMissingRevision, findMissingRevision } from '../state/outdated.ts'
 import { addRecoveryAdvice, explainLost, explainOrphaned } from '../state/recovery.ts'
 
 /** Returns what the object and the runtime show by themselves, which is enough for a foreign or a deleted cluster. */
@@ -144,8 +144,8 @@ async function findIncident(context: ReconcileContext, { object, state }: Subjec
   }
   const lost = explainLost(object, state, storePlace)
   if (lost !== undefined) return { reason: 'StateLost', message: lost }
-  const outdated = state.state === 'kept' ? await explainOutdated(context, object, state.id) : undefined
-  return outdated === undefined
-    ? undefined
-    : { reason: 'StateOutdated', message: addRecoveryAdvice(outdated, storePlace) }
+  const missingRevision = state.state === 'kept' ? await findMissingRevision(context, object, state.id) : undefined
+  if (missingRevision === undefined) return undefined
+  const message = addRecoveryAdvice(describeMissingRevision(missingRevision), storePlace)
+  return { reason: 'StateOutdated', message, missingRevision }
 }

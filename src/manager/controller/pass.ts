@@ -120,15 +120,7 @@ export class Pass {
     const message = isTerminating(error)
       ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see ${formatDocsLink('operations/backup-and-restore.md#undo-the-deletion-of-a-virtualcluster-the-crd-or-the-namespace')}`
       : messageOf(error)
-    try {
-      await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
-    } catch (failure) {
-      if (isLastingRejection(failure)) {
-        const cause = `the status is outdated, because the host rejects it: ${failure.message}`
-        this.#context.event(object, 'Warning', 'Failed', cause)
-      }
-      throw failure
-    }
+    await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
   }
 
   async #saveSpec(valid: ValidSpec): Promise<void> {
@@ -153,11 +145,14 @@ export class Pass {
   }
 
   /** Returns what the status must show before the plan has any effect, because the next manager will depend on it. */
-  #findIntent({ state, stop }: Plan): Outcome | undefined {
+  #findIntent({ state, stop, missingRevision = 0 }: Plan): Outcome | undefined {
     const { object, runtime } = this.subject
     const recorded = readStop(object.status)
     if (state === 'Deleting') return { state }
-    if (state === 'Draining') return recorded === undefined || runtime.running?.syncing ? { state } : undefined
+    if (state === 'Draining') {
+      const isRecorded = recorded !== undefined && missingRevision <= (object.status?.state?.revision ?? 0)
+      return !isRecorded || runtime.running?.syncing ? { state } : undefined
+    }
     // The message of a failure is more useful, so it stays while the restore is retried.
     const isRetry = runtime.isDataReplaced && object.status?.phase !== 'Running'
     if (state === 'Restoring') return isRetry ? undefined : { state, fields: { init: undefined } }
@@ -198,6 +193,10 @@ export class Pass {
       try {
         return await this.#writeOnce(carriedOut, outcome)
       } catch (error) {
+        if (isLastingRejection(error)) {
+          const message = `the status is outdated, because the host rejects it: ${error.message}`
+          this.#context.event(this.subject.object, 'Warning', 'Failed', message)
+        }
         if (!isReason(error, 'Conflict') || attempt === MAX_WRITE_ATTEMPTS) throw error
       }
   }

@@ -26,6 +26,8 @@ export interface Desired {
 
 export interface Incident extends Blocker {
   readonly reason: IncidentKind
+  /** For StateOutdated: the revision that the host has seen. */
+  readonly missingRevision?: number
 }
 
 /** How long a cluster has been left alone. Known only once the reconciliation has applied the spec. */
@@ -80,6 +82,8 @@ export interface Plan {
   readonly wakeCause?: string | undefined
   /** The value for `status.lifecycle.incident` until the cluster runs again. */
   readonly incident?: IncidentKind | undefined
+  /** The value for `status.state.revision`, so that the incident outlasts the host objects that have shown it. */
+  readonly missingRevision?: number | undefined
   /** `apply`: continue with the data that is present. `reject`: the annotation is not about this incident. */
   readonly decision?: 'apply' | 'reject' | undefined
   /** The choice for `spec.engine: auto`. `spec.kubernetes` and a quarantine take precedence. */
@@ -125,6 +129,7 @@ export function plan(desired: Desired, observed: Observed): Plan {
     wakeCause,
     decision: verdict,
     incident: observed.incident?.reason,
+    missingRevision: observed.incident?.missingRevision,
     engine: observed.engine && chooseEngine(observed.engine, stop?.drained),
   }
   for (const row of Object.values(ROWS)) {

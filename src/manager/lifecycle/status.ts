@@ -91,6 +91,7 @@ export function computeStatus(
   const kept = before.filter(({ type }) => updates.has(type) || (LIFETIMES[type] ?? always)(outcome, facts))
   const status = {
     ...previous,
+    ...(plan.missingRevision !== undefined && { state: { revision: plan.missingRevision } }),
     ...outcome.fields,
     // A time of the schedule that passes while the cluster is stopped has no effect.
     ...(lifecycle?.stop && { nextSleep: undefined }),

@@ -23,18 +23,30 @@ export function findSeenRevision(
 }
 
 /**
- * Returns why the stored state is outdated, or undefined if it is current or not stored. It costs the holder one read of the store,
- * and any replica may call it in any state of the cluster. It considers neither a decision to discard nor an upload.
+ * Returns the revision that the host has seen if the stored state is older, or undefined if it is current or not stored. It costs the holder one
+ * read of the store, and any replica may call it in any state of the cluster. It considers neither a decision to discard nor an upload.
  */
-export async function explainOutdated(
+export async function findMissingRevision(
   { store, syncer, volatile }: RevisionSources,
   object: VirtualCluster,
   id: StateId,
-): Promise<string | undefined> {
+): Promise<number | undefined> {
   // The host is read first, because a running cluster advances both revisions.
   const seen = volatile ? 0 : Math.max(object.status?.state?.revision ?? 0, await syncer.readNewestOnHost(id))
   const stored = seen === 0 ? undefined : await store.describe(getKeyspaceId(id))
-  return stored !== undefined && stored.revision < seen ? new StaleStateError(seen).message : undefined
+  return stored !== undefined && stored.revision < seen ? seen : undefined
+}
+
+export const describeMissingRevision = (revision: number): string => new StaleStateError(revision).message
+
+/** Returns why the stored state is outdated, or undefined. See {@link findMissingRevision}. */
+export async function explainOutdated(
+  sources: RevisionSources,
+  object: VirtualCluster,
+  id: StateId,
+): Promise<string | undefined> {
+  const revision = await findMissingRevision(sources, object, id)
+  return revision === undefined ? undefined : describeMissingRevision(revision)
 }
 
 /** Returns the error message of a backup or a fork. @param cause the result of {@link explainOutdated} */
