@@ -120,6 +120,13 @@ export const EXAMPLES: Examples = {
     ['pause', 'a', { hasty: true }],
     ['setClockAhead', 'a'],
   ],
+  'a wake outlasts a replica that is lost before the status has it': [
+    ['create', 'b', { traits: ['sleep', 'class', 'dedicated'] }],
+    ['create', 'a', { traits: ['sleep', 'config', 'class'] }],
+    ['changeEngine', 'b'],
+    ['idleWithTraffic', 'a'],
+    ['idleWithTraffic', 'b', { fault: 'evict', after: 6 }],
+  ],
   'the previous API server starts after a failed one has restored the backup': [
     ['create', 'a'],
     ['backUp', 'a'],

@@ -227,22 +227,46 @@ test('a spec with megabytes of validation errors fails with a short message, and
   for (const row of rows) assert.match(row, /^.{0,300}spec\.audit\.policy.{0,1000} see "tenantry status"$/)
 })
 
-test('a status that the host rejects is reported as an event', async () => {
-  const metadata = { name: 'no-status' }
+/** Returns the function that allows them again. */
+async function denyStatusUpdates(prefix) {
+  const metadata = { name: prefix }
   const resourceRules = [
     { apiGroups: ['tenantry.dev'], apiVersions: ['*'], operations: ['UPDATE'], resources: ['virtualclusters/status'] },
   ]
-  const validations = [{ expression: "!object.metadata.name.startsWith('mute')", message: 'no status for mute' }]
-  await create('mute')
-  await create('mute-deleted')
+  const validations = [
+    { expression: `!object.metadata.name.startsWith('${prefix}')`, message: `no status for ${prefix}` },
+  ]
   await host.client.create(resources.validatingadmissionpolicies, {
     metadata,
     spec: { matchConstraints: { resourceRules }, validations },
   })
   await host.client.create(resources.validatingadmissionpolicybindings, {
     metadata,
-    spec: { policyName: metadata.name, validationActions: ['Deny'] },
+    spec: { policyName: prefix, validationActions: ['Deny'] },
   })
+  return () => host.client.delete(resources.validatingadmissionpolicybindings, prefix)
+}
+
+test('a wake that the status does not have yet outlasts the manager, and another cluster stays asleep', async () => {
+  await restart()
+  const admin = await create('woken', { sleep })
+  await create('unwoken', { sleep })
+  for (const name of ['woken', 'unwoken']) await fallAsleep(name)
+  const allow = await denyStatusUpdates('woken')
+  assert.equal((await send(admin, MAPS)).code, 200)
+  await deploy(await connect('woken'))
+  await restart('data', async () => {
+    assert.equal((await host.get('woken')).status.phase, 'Sleeping')
+    await allow()
+  })
+  assert.deepEqual([await getPhase('woken'), await getPhase('unwoken')], ['Running', 'Sleeping'])
+  await running(await connect('woken'), 2)
+})
+
+test('a status that the host rejects is reported as an event', async () => {
+  await create('mute')
+  await create('mute-deleted')
+  const allow = await denyStatusUpdates('mute')
   await patch('mute', { spec: { storeLimit: '100Mi' } })
   await host.client.delete(resources.virtualclusters, 'mute-deleted', at)
   for (const name of ['mute', 'mute-deleted'])
@@ -253,7 +277,7 @@ test('a status that the host rejects is reported as an event', async () => {
       return true
     })
   assert.match((await run('status mute')).stderr, /does not show the latest change.*--for virtualcluster\/mute/)
-  await host.client.delete(resources.validatingadmissionpolicybindings, metadata.name)
+  await allow()
   await eventually('the status is current', async () => (await host.get('mute')).status.observedGeneration === 2)
   assert.doesNotMatch((await run('status mute')).stderr, /latest change/)
 })

@@ -11,7 +11,7 @@ import { isForkPending } from '../runtime/actions/fork.ts'
 import { wasUsedSince } from '../runtime/actions/sleep.ts'
 import type { ClusterRuntime } from '../runtime/cluster-runtime.ts'
 import type { ReconcileContext, Subject } from '../runtime/context.ts'
-import { describeMissingRevision, findMissingRevision } from '../state/outdated.ts'
+import { describeMissingRevision, describeStoredState, findMissingRevision } from '../state/outdated.ts'
 import { addRecoveryAdvice, explainLost, explainOrphaned } from '../state/recovery.ts'
 
 /** Returns what the object and the runtime show by themselves, which is enough for a foreign or a deleted cluster. */
@@ -57,6 +57,7 @@ export async function observe(
   const incident = runtime.running !== undefined || hasUpload ? undefined : await findIncident(context, subject)
   const needsCopy = runtime.running === undefined && isForkPending(context, subject)
   runtime.hasCurrentData = state.state === 'kept' && incident === undefined && !needsCopy && !hasUpload
+  if (await wasWokenEarlier(context, subject)) runtime.requestWake('a request that an earlier manager has received')
   const orphaned = transfers.isRestoreRequested(object) ? undefined : explainOrphaned(state)
   const records = observeRecords(context, subject)
   // A replica of an earlier release leaves the time in the status when it wakes the cluster.
@@ -127,6 +128,15 @@ export async function observeIdleness(
 /** While the pods terminate, the API server still serves the requests itself. */
 async function wasUsedDuringDrain({ clock }: ReconcileContext, { object, runtime }: Subject): Promise<boolean> {
   return readStop(object.status)?.next === 'Asleep' && wasUsedSince(clock, runtime.plane, runtime.quietSince)
+}
+
+/** A wake does not wait for the host, so its manager can end before the status has it. The data of a sleeping cluster does not change. */
+async function wasWokenEarlier({ store }: ReconcileContext, { object, runtime }: Subject): Promise<boolean> {
+  const { phase, lifecycle, state } = object.status ?? {}
+  if (runtime.isDrained || runtime.running !== undefined || !runtime.hasCurrentData) return false
+  // Releases without `status.lifecycle` did not record the revision at which a cluster fell asleep.
+  if (phase !== 'Sleeping' || lifecycle?.stop?.next !== 'Asleep' || state === undefined) return false
+  return (await describeStoredState(store, object, runtime.id))!.revision > state.revision
 }
 
 async function findIncident(context: ReconcileContext, { object, state }: Subject): Promise<Incident | undefined> {
