@@ -97,7 +97,8 @@
 - kinds: [v1/Service]
   class: object
   path: rows[0].cells[2]
-  real: '/"172\.20\..*"/'
+  real: '/"(172\.20|10\.\d+)\.\d+\.\d+"/'
+  ours: '/"(<ip>|[\d.]+)"/'
   sometimes: true
   reason: Cluster IPs are allocated at random from all ranges; a case that creates a ServiceCIDR adds a range while it runs.
 - kinds: [v1/Service]

@@ -37,6 +37,14 @@
   class: object
   path: /events\[0\]\.responseStatus\.(code|status|message|reason|details)/
   reason: Upstream logs the 503 of its cancelled proxy, which the client never gets. Tenantry logs the 504 that it sent.
+- kinds: [webhooks]
+  case: '/audit: apply( \(dry run\))?, .*/'
+  class: object
+  path: /events\[0\]\.annotations\.mutation\.webhook\.admission\.k8s\.io/round_0_index_0/
+  real: '/.*mutated\\":true.*/'
+  ours: '/.*mutated\\":false.*/'
+  sometimes: true
+  reason: A patch without effect counts as a mutation upstream, because the new time in managedFields loses its nanoseconds on the way through JSON.
 - kinds: [controllers]
   class: object
   path: /user(Info)?\.(uid|extra)/
