@@ -211,7 +211,7 @@ test('a paused cluster follows its class, so that a new deletionProtection rejec
   await assert.rejects(host.client.delete(resources.virtualclusters, 'resting', at), /has deletionProtection/)
 })
 
-test('a spec with megabytes of validation errors fails with a short message, and the last valid spec stays', async () => {
+test('a spec with very many validation errors fails with a short message, and the last valid spec stays', async () => {
   const audit = { policy: { rules: Array.from({ length: 100_000 }, () => ({})) } }
   await create('verbose')
   await patch('verbose', { spec: { audit } })

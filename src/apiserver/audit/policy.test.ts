@@ -61,6 +61,7 @@ test('invalid policies are rejected with upstream’s messages', () => {
     [policy('- {level: None, resources: [{group: a/v1}]}'), /^rules\[0\]\.resources\.group: Invalid value: "a\/v1": /],
     [policy('- {level: None, omitStages: [Later]}'), /allowed stages are RequestReceived,ResponseStarted,/],
     [policy('- {level: None, users: 5}'), /^failed decoding: /],
+    [policy('- {}\n'.repeat(5000)), /rules\[999\]\.level: Required value, and more\]$/],
     ['{', /^failed decoding: /],
   ]
   for (const [text, message] of cases) assert.throws(() => readAuditPolicy(text), { name: 'AuditPolicyError', message })

@@ -47,6 +47,9 @@ export interface AuditConfig {
   readonly omitManagedFields: boolean
 }
 
+/** A problem takes many times the memory of the rule that has it. */
+const MAX_REPORTED_PROBLEMS = 1000
+
 /** The audit policy is invalid. */
 export class AuditPolicyError extends Error {
   override readonly name = 'AuditPolicyError'
@@ -77,9 +80,15 @@ export function checkedAuditPolicy(value: unknown): AuditPolicy {
   const { rules = [], omitStages = [] } = value
   if (!Array.isArray(rules) || !rules.every(isRuleShape) || !isStrings(omitStages))
     throw new AuditPolicyError('failed decoding: rules and their lists must be lists of strings')
-  const problems = [...stageProblems(omitStages, 'omitStages'), ...rules.flatMap(ruleProblems)]
+  const problems = [stageProblems(omitStages, 'omitStages'), rules.values().flatMap(ruleProblems)]
+    .values()
+    .flatMap((some) => some)
+    .take(MAX_REPORTED_PROBLEMS + 1)
+    .toArray()
   if (problems.length > 0) {
-    const texts = problems.map(({ field, message }) => `${field}: ${message}`)
+    const texts = problems.map(({ field, message }, i) =>
+      i < MAX_REPORTED_PROBLEMS ? `${field}: ${message}` : 'and more',
+    )
     throw new AuditPolicyError(texts.length === 1 ? texts[0]! : `[${texts.join(', ')}]`)
   }
   if (rules.length === 0) throw new AuditPolicyError('loaded illegal policy with 0 rules')
