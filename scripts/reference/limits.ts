@@ -141,7 +141,11 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     `${mebibytes(MAX_DECODED_BYTES)}, counting the bytes of strings, ${SCALAR_BYTES} for each key and scalar, and ${CONTAINER_BYTES} for each object and list, with aliases expanded; for a long file, ${MAX_FILE_EXPANSION} times its length`,
     '413 Request Entity Too Large, or the file or the webhook call fails; a larger stored object cannot grow',
   ],
-  ['Validation errors in one response', number(MAX_ERRORS), 'The response lists the first ones'],
+  [
+    'Validation errors in one response, audit policy or authentication configuration',
+    number(MAX_ERRORS),
+    'The message lists the first ones',
+  ],
   ['Nesting of a JSON object, also in a fork or a backup', `${MAX_DEPTH} levels`, 'The write, fork or restore fails'],
   [
     'Size of a computed response, or of one item of a list or watch: tables, discovery, YAML, indented JSON, errors, and the OpenAPI schema of one CRD version',

@@ -129,3 +129,13 @@ export function limitErrors(list: readonly FieldError[]): FieldError[] {
 export function invalidWithoutValue(field: string, detail: string): FieldError {
   return { type: 'FieldValueInvalid', field, message: `Invalid value: ${detail}` }
 }
+
+/** Returns the message for the errors of a configuration file, or undefined without any. It reads no more errors than it can report. */
+export function describeFileErrors(errors: Iterable<FieldError>): string | undefined {
+  const read = Iterator.from(errors)
+    .take(MAX_ERRORS + 1)
+    .toArray()
+  const texts = limitErrors(read).map(({ field, message }) => `${field}: ${message}`)
+  if (texts.length < read.length) texts.push('and more')
+  return texts.length <= 1 ? texts[0] : `[${texts.join(', ')}]`
+}

@@ -62,6 +62,7 @@ test('invalid policies are rejected with upstream’s messages', () => {
     [policy('- {level: None, omitStages: [Later]}'), /allowed stages are RequestReceived,ResponseStarted,/],
     [policy('- {level: None, users: 5}'), /^failed decoding: /],
     [policy('- {}\n'.repeat(5000)), /rules\[999\]\.level: Required value, and more\]$/],
+    [policy(`- {level: None, nonResourceURLs: [${'a,'.repeat(5000)}]}`), /URLs\[999\]: [^[]*, and more\]$/],
     ['{', /^failed decoding: /],
   ]
   for (const [text, message] of cases) assert.throws(() => readAuditPolicy(text), { name: 'AuditPolicyError', message })

@@ -1,7 +1,15 @@
 /** Audit policies (audit.k8s.io/v1), which select the requests to log and their level. */
 import { decodeUserDocument } from '../../machinery/codec/user-file.ts'
 import { DecodeError } from '../../machinery/codec/error.ts'
-import { child, index, invalid, notSupported, required, type FieldError } from '../../machinery/field.ts'
+import {
+  child,
+  describeFileErrors,
+  index,
+  invalid,
+  notSupported,
+  required,
+  type FieldError,
+} from '../../machinery/field.ts'
 import { isObject } from '../../machinery/json-value.ts'
 import { isDns1123Subdomain } from '../../machinery/names.ts'
 import type { Attributes } from '../contract.ts'
@@ -47,9 +55,6 @@ export interface AuditConfig {
   readonly omitManagedFields: boolean
 }
 
-/** A problem takes many times the memory of the rule that has it. */
-const MAX_REPORTED_PROBLEMS = 1000
-
 /** The audit policy is invalid. */
 export class AuditPolicyError extends Error {
   override readonly name = 'AuditPolicyError'
@@ -80,17 +85,8 @@ export function checkedAuditPolicy(value: unknown): AuditPolicy {
   const { rules = [], omitStages = [] } = value
   if (!Array.isArray(rules) || !rules.every(isRuleShape) || !isStrings(omitStages))
     throw new AuditPolicyError('failed decoding: rules and their lists must be lists of strings')
-  const problems = [stageProblems(omitStages, 'omitStages'), rules.values().flatMap(ruleProblems)]
-    .values()
-    .flatMap((some) => some)
-    .take(MAX_REPORTED_PROBLEMS + 1)
-    .toArray()
-  if (problems.length > 0) {
-    const texts = problems.map(({ field, message }, i) =>
-      i < MAX_REPORTED_PROBLEMS ? `${field}: ${message}` : 'and more',
-    )
-    throw new AuditPolicyError(texts.length === 1 ? texts[0]! : `[${texts.join(', ')}]`)
-  }
+  const message = describeFileErrors(findPolicyProblems(rules, omitStages))
+  if (message !== undefined) throw new AuditPolicyError(message)
   if (rules.length === 0) throw new AuditPolicyError('loaded illegal policy with 0 rules')
   return value as unknown as AuditPolicy
 }
@@ -143,45 +139,43 @@ function isRuleShape(rule: unknown): rule is PolicyRule {
   )
 }
 
-function ruleProblems(rule: PolicyRule, i: number): FieldError[] {
+/** A problem takes many times the memory of the rule that has it, so each is created only when it is read. */
+function* findPolicyProblems(rules: readonly PolicyRule[], omitStages: readonly string[]): Generator<FieldError> {
+  yield* findStageProblems(omitStages, 'omitStages')
+  for (const [i, rule] of rules.entries()) yield* findRuleProblems(rule, i)
+}
+
+function* findRuleProblems(rule: PolicyRule, i: number): Generator<FieldError> {
   const at = index('rules', i)
   const { level, nonResourceURLs = [], resources = [], namespaces = [], omitStages = [] } = rule
-  const problems: FieldError[] = []
   const levelText = (level ?? '') as string
-  if (levelText === '') problems.push(required(child(at, 'level')))
-  else if (!(LEVELS as readonly string[]).includes(levelText))
-    problems.push(notSupported(child(at, 'level'), levelText, LEVELS))
+  if (levelText === '') yield required(child(at, 'level'))
+  else if (!(LEVELS as readonly string[]).includes(levelText)) yield notSupported(child(at, 'level'), levelText, LEVELS)
   for (const [k, url] of nonResourceURLs.entries()) {
     if (url === '*') continue
     const where = index(child(at, 'nonResourceURLs'), k)
-    if (!url.startsWith('/'))
-      problems.push(invalid(where, url, "non-resource URL rules must begin with a '/' character"))
+    if (!url.startsWith('/')) yield invalid(where, url, "non-resource URL rules must begin with a '/' character")
     if (url.slice(0, -1).includes('*'))
-      problems.push(invalid(where, url, "non-resource URL wildcards '*' must be the final character of the rule"))
+      yield invalid(where, url, "non-resource URL wildcards '*' must be the final character of the rule")
   }
   for (const { group = '', resources: names = [], resourceNames = [] } of resources) {
     const where = child(at, 'resources')
     const wrong = group === '' || group === '*' ? [] : isDns1123Subdomain(group)
-    if (wrong.length > 0) problems.push(invalid(child(where, 'group'), group, wrong.join(',')))
+    if (wrong.length > 0) yield invalid(child(where, 'group'), group, wrong.join(','))
     if (resourceNames.length > 0 && names.length === 0)
-      problems.push(
-        invalid(child(where, 'resourceNames'), resourceNames, 'using resourceNames requires at least one resource'),
-      )
+      yield invalid(child(where, 'resourceNames'), resourceNames, 'using resourceNames requires at least one resource')
   }
-  problems.push(...stageProblems(omitStages, child(at, 'omitStages')))
+  yield* findStageProblems(omitStages, child(at, 'omitStages'))
   if (nonResourceURLs.length > 0 && (resources.length > 0 || namespaces.length > 0)) {
     const detail = 'rules cannot apply to both regular resources and non-resource URLs'
-    problems.push(invalid(child(at, 'nonResourceURLs'), nonResourceURLs, detail))
+    yield invalid(child(at, 'nonResourceURLs'), nonResourceURLs, detail)
   }
-  return problems
 }
 
-function stageProblems(stages: readonly string[], path: string): FieldError[] {
-  return stages.flatMap((stage, i) =>
-    (STAGES as readonly string[]).includes(stage)
-      ? []
-      : [invalid(index(path, i), stage, `allowed stages are ${STAGES.join(',')}`)],
-  )
+function* findStageProblems(stages: readonly string[], path: string): Generator<FieldError> {
+  for (const [i, stage] of stages.entries())
+    if (!(STAGES as readonly string[]).includes(stage))
+      yield invalid(index(path, i), stage, `allowed stages are ${STAGES.join(',')}`)
 }
 
 /** Returns a function that evaluates the policy for a request. The first matching rule wins. */

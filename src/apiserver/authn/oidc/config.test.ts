@@ -21,6 +21,7 @@ anonymous: {enabled: false}
 
 test('an invalid configuration is rejected with upstream’s messages', () => {
   const cases: [object, string | RegExp][] = [
+    [{ jwt: Array(8).fill({ userValidationRules: Array(256).fill({}) }) }, /^(?!.*jwt\[4\]).*, and more\]$/],
     [jwt({ issuer: { ...issuer, url: '' } }), 'jwt[0].issuer.url: Required value'],
     [
       jwt({ issuer: { ...issuer, url: 'http://a' } }),

@@ -5,7 +5,15 @@ import { DecodeError } from '../../../machinery/codec/error.ts'
 import { decodeUserDocument } from '../../../machinery/codec/user-file.ts'
 import { isObject } from '../../../machinery/json-value.ts'
 import { isDns1123Subdomain } from '../../../machinery/names.ts'
-import { child, duplicate, index, invalid, required, type FieldError } from '../../../machinery/field.ts'
+import {
+  child,
+  describeFileErrors,
+  duplicate,
+  index,
+  invalid,
+  required,
+  type FieldError,
+} from '../../../machinery/field.ts'
 import { DecodedSizeError } from '../../../machinery/codec/decoded-size.ts'
 import { MAX_EXPRESSION_CHARACTERS } from '../../../machinery/kinds/admissionregistration/limits.ts'
 
@@ -99,10 +107,8 @@ export function checkAuthentication(value: unknown, disallowedIssuers: readonly 
   const config = withoutNulls(value ?? {}) as AuthenticationConfig
   const check = new Check(disallowedIssuers)
   check.config(config)
-  if (check.problems.length > 0) {
-    const texts = check.problems.map(({ field, message }) => `${field}: ${message}`)
-    throw new AuthenticationConfigError(texts.length === 1 ? texts[0]! : `[${texts.join(', ')}]`)
-  }
+  const message = describeFileErrors(check.problems)
+  if (message !== undefined) throw new AuthenticationConfigError(message)
   return { config, programs: check.programs }
 }
 
