@@ -104,6 +104,23 @@ suite('explain', () => {
     assert.deepEqual([account!.from, account!.to], ['default', spec.serviceAccountName])
   })
 
+  test('explain names spec.isolation as the source of a toleration that the pod does not have', async () => {
+    const isolation = { tolerations: [{ key: 'pool', operator: 'Exists' }] }
+    const { metadata } = await host.create('pooled', { spec: { isolation } })
+    await host.phase('pooled', 'Running')
+    const pooled = manager.manager.controlPlane(metadata.uid).admin
+    const pod = { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i' }] } }
+    await eventually('the pod is accepted', () => pooled.create(resources.pods, pod, at))
+    await running(pooled, 1)
+    const { changed } = await explained('pod/web --cluster pooled')
+    assert.match(JSON.stringify(changed.find(({ path }) => path.startsWith('spec.tolerations'))), /spec\.isolation/)
+    await host.client.delete(resources.virtualclusters, 'pooled', { namespace: 'tenantry' })
+    await eventually(
+      'it is deleted',
+      async () => (await host.client.list(resources.virtualclusters)).items.length === 1,
+    )
+  })
+
   test("explain quotes the host's reason for a rejection", async () => {
     const namespace = 'tenantry'
     const quotas = { ...resources.configmaps, resource: 'resourcequotas', kind: 'ResourceQuota' }

@@ -31,7 +31,10 @@ export const podExplanation: KindExplanation = {
       /^spec\.(priority|priorityClassName|preemptionPolicy)$/,
       'the pod gets the nearest priority class that the host allows (rule priorityClasses)',
     ],
-    [/^spec\.tolerations\b/, 'taints that the host administrator reserves cannot be tolerated (rule reservedTaints)'],
+    [
+      /^spec\.tolerations\b/,
+      'the pod gets the tolerations in spec.isolation of the VirtualCluster, and its own do not cover reserved taints (rule reservedTaints)',
+    ],
     [/^spec\.(nodeSelector|affinity\.nodeAffinity)\b/, NODE_CONSTRAINTS_REASON],
     [/^spec\.affinity$/, NODE_CONSTRAINTS_REASON],
     [/^spec\.(affinity|topologySpreadConstraints)\b/, SELECTOR_REASON],
