@@ -4,6 +4,7 @@ import { cpSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { JumpingClock } from '../../src/client/clock-fixture.ts'
 import { resources } from '../../src/client/resources.ts'
+import { ClusterRuntime } from '../../src/manager/runtime/cluster-runtime.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, deploy, ManagedHost, running, web } from '../support/managers.ts'
 import { readCondition, stopSyncByQuarantine, waitForReason } from '../support/quarantine.ts'
@@ -263,6 +264,36 @@ test('a wake that the status does not have yet outlasts the manager, and another
   await running(await connect('woken'), 2)
 })
 
+test('a write during the drain outlasts the manager, and the drain of another cluster ends in a sleep', async (t) => {
+  const names = ['drained-used', 'drained-unused']
+  const admin = await create(names[0], { sleep })
+  await create(names[1], { sleep })
+  const { stop } = ClusterRuntime.prototype
+  let denial
+  const stopped = new Set()
+  const { mock } = t.mock.method(ClusterRuntime.prototype, 'stop', async function () {
+    const name = names.find((one) => this.key.endsWith(`/${one}`) && !stopped.has(one))
+    if (name !== undefined) await (denial ??= denyDrainedStatus())
+    if (name === names[0]) assert.equal((await send(admin, MAPS, { metadata: { name: 'late' } })).code, 201)
+    await stop.call(this)
+    if (name !== undefined) stopped.add(name)
+  })
+  async function denyDrainedStatus() {
+    for (const name of names) await host.phase(name, 'Pausing')
+    return denyStatusUpdates('drained')
+  }
+  for (const name of names) await getPhase(name)
+  clock.jump(610_000)
+  await eventually('both control planes have stopped', () => stopped.size === 2)
+  mock.restore()
+  await restart('data', async () => {
+    for (const name of names) assert.equal((await host.get(name)).status.lifecycle.stop.next, 'Asleep')
+    const allow = await denial
+    await allow()
+  })
+  assert.deepEqual([await getPhase(names[0]), await getPhase(names[1])], ['Running', 'Sleeping'])
+})
+
 test('a status that the host rejects is reported as an event', async () => {
   await create('mute')
   await create('mute-deleted')
@@ -277,8 +308,13 @@ test('a status that the host rejects is reported as an event', async () => {
       return true
     })
   assert.match((await run('status mute')).stderr, /does not show the latest change.*--for virtualcluster\/mute/)
+  for (const line of ['pause mute', 'delete mute-deleted'])
+    await eventually(`"${line}" names the rejection`, async () => {
+      assert.match((await run(`${line} --timeout 2`)).stderr, /timed out .*the host rejects it: .*no status for mute/)
+      return true
+    })
   await allow()
-  await eventually('the status is current', async () => (await host.get('mute')).status.observedGeneration === 2)
+  await eventually('the status is current', async () => (await host.get('mute')).status.observedGeneration === 3)
   assert.doesNotMatch((await run('status mute')).stderr, /latest change/)
 })
 

@@ -169,7 +169,8 @@ export const EVENT_REASONS = {
   ServiceNotCovered:
     '`spec.sleep.wakeOnTraffic` does not apply to a Service, or has closed some of its connections. The message gives the cause.',
   Forked: 'The objects of the virtual cluster in `spec.from` were copied.',
-  Failed: 'A reconciliation failed. The message gives the cause.',
+  Failed:
+    'A reconciliation failed, or the host rejects the status, which is then outdated. The message gives the cause.',
   StateAdopted: 'A new VirtualCluster continues with the data of an earlier one of the same name.',
   'StateLost, StateOutdated, StateOrphaned, Restoring, InsufficientMemory':
     'The virtual cluster is waiting. See the condition Ready.',
@@ -202,3 +203,6 @@ export const EVENT_REASONS = {
   ExpiryDelayed: '`spec.ttl` cannot be applied. The message gives the cause.',
   QuotaExceeded: '`spec.isolation.quota` was lowered below the current usage.',
 } as const
+
+/** Starts the message of the event Failed when only an event can report the failure. */
+export const REJECTED_STATUS_PREFIX = 'the status is outdated, because the host rejects it: '

@@ -130,12 +130,15 @@ async function wasUsedDuringDrain({ clock }: ReconcileContext, { object, runtime
   return readStop(object.status)?.next === 'Asleep' && wasUsedSince(clock, runtime.plane, runtime.quietSince)
 }
 
-/** A wake does not wait for the host, so its manager can end before the status has it. The data of a sleeping cluster does not change. */
+/**
+ * A request does not wait for the host, so its manager can end before the status has the wake. The status of a sleep or of
+ * its drain has a revision up to which no user has written.
+ */
 async function wasWokenEarlier({ store }: ReconcileContext, { object, runtime }: Subject): Promise<boolean> {
-  const { phase, lifecycle, state } = object.status ?? {}
+  const { lifecycle, state } = object.status ?? {}
   if (runtime.isDrained || runtime.running !== undefined || !runtime.hasCurrentData) return false
   // Releases without `status.lifecycle` did not record the revision at which a cluster fell asleep.
-  if (phase !== 'Sleeping' || lifecycle?.stop?.next !== 'Asleep' || state === undefined) return false
+  if (lifecycle?.stop?.next !== 'Asleep' || state === undefined) return false
   return (await describeStoredState(store, object, runtime.id))!.revision > state.revision
 }
 

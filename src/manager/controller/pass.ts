@@ -7,12 +7,14 @@ import { isStoreFull } from '../../store/error.ts'
 import { ACCEPT_VERSION_ANNOTATION, isVersionAccepted } from '../api/kubernetes.ts'
 import { readIncident, readStop } from '../api/lifecycle.ts'
 import { getQuarantineLevel } from '../api/quarantine.ts'
+import { REJECTED_STATUS_PREFIX } from '../api/reasons.ts'
 import { WAKE_ANNOTATION } from '../api/sleep.ts'
 import { LOST_STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import { hasEngineChanged, listEvents } from '../lifecycle/events.ts'
 import { plan, type Desired, type Plan } from '../lifecycle/plan.ts'
 import { computeStatus, type Outcome } from '../lifecycle/status.ts'
 import { describeQuarantine } from '../quarantine/condition.ts'
+import { addUnusedRevision } from '../runtime/actions/sleep.ts'
 import { sampleTraffic } from '../runtime/actions/traffic.ts'
 import { attributeSteps, settle, type ReconcileContext, type Subject } from '../runtime/context.ts'
 import { converge } from '../runtime/converge.ts'
@@ -85,7 +87,7 @@ export class Pass {
     if (next.state === 'Draining' && runtime.isStatusUncertain)
       throw new Error('the pods are not stopped yet, because the VirtualCluster cannot be read from the host')
     const intent = this.#findIntent(next)
-    if (intent !== undefined) await this.#write(next, intent)
+    if (intent !== undefined) await this.#write(next, await addUnusedRevision(context, this.subject, next, intent))
     this.#unreported = next
     // The commit overlaps with the start. A cluster without data would leave its entry behind.
     const hasData = runtime.hasCurrentData || next.state === 'Serving' || next.state === 'Restoring'
@@ -94,7 +96,7 @@ export class Pass {
     const reportProgress = (progress: Outcome): Promise<void> => this.#write(next, progress)
     const current = { ...this.subject, object: { ...object, spec }, plan: next, signal: this.#signal, reportProgress }
     const [outcome] = await settle(converge(context, current, settings), saved)
-    if (outcome !== undefined) await this.#report(next, outcome)
+    if (outcome !== undefined) await this.#report(next, await addUnusedRevision(context, this.subject, next, outcome))
     return outcome
   }
 
@@ -194,7 +196,7 @@ export class Pass {
         return await this.#writeOnce(carriedOut, outcome)
       } catch (error) {
         if (isLastingRejection(error)) {
-          const message = `the status is outdated, because the host rejects it: ${error.message}`
+          const message = `${REJECTED_STATUS_PREFIX}${error.message}`
           this.#context.event(this.subject.object, 'Warning', 'Failed', message)
         }
         if (!isReason(error, 'Conflict') || attempt === MAX_WRITE_ATTEMPTS) throw error

@@ -3,11 +3,12 @@ import type { Clock } from '../../../client/clock.ts'
 import { toDialAddress } from '../../../cluster/listener.ts'
 import { getRenewalTime, withNames } from '../../../cluster/pki/identity.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
+import type { Plan } from '../../lifecycle/plan.ts'
 import type { Outcome } from '../../lifecycle/status.ts'
 import type { Standby } from '../../ports/standby.ts'
 import { getKeyspaceId } from '../../state/keyspaces.ts'
 import type { ClusterRuntime } from '../cluster-runtime.ts'
-import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
+import type { ReconcileContext, Reconciliation, ResolvedSettings, Subject } from '../context.ts'
 import { openPort } from './control-plane.ts'
 import { describeStuckPods } from './drain.ts'
 import { exposeApiServer, listHostNames, publishEndpoint, type ApiAddresses } from './expose.ts'
@@ -63,6 +64,21 @@ export async function wasUsedSince(
   const { idleMs, requests } = await plane.activity()
   // A control plane that does not respond reports no requests.
   return requests > 0 && idleMs < elapsedMs
+}
+
+/** Adds the stored revision to the drain of a sleep, unless a user may have written. Newer data cancels the sleep after a crash. */
+export async function addUnusedRevision(
+  { clock, store }: ReconcileContext,
+  { object, runtime }: Subject,
+  { stop }: Plan,
+  outcome: Outcome,
+): Promise<Outcome> {
+  const { plane } = runtime
+  if (outcome.state !== 'Draining' || stop?.next !== 'Asleep' || plane === undefined) return outcome
+  // The revision is read first, so that each write up to it belongs to a request that the check sees.
+  const state = await describeStoredState(store, object, runtime.id)
+  if (await wasUsedSince(clock, plane, runtime.quietSince)) return outcome
+  return { ...outcome, fields: { ...outcome.fields, state } }
 }
 
 /** Writes nothing to the cluster's data. Returns undefined if the certificates are missing or due for renewal. */
