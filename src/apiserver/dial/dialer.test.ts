@@ -364,3 +364,13 @@ test('connect returns a connection for spliced traffic', async (t) => {
   assert.equal(again.destroyed, true)
   await assert.rejects(dialer.connect({ ...options, caBundle: server.ca }), { message: 'the cluster is stopped' })
 })
+
+test('a connection that times out before its call does fails with Go’s message', async (t) => {
+  const silent = createTcp((socket) => socket.resume()).listen(0, '127.0.0.1')
+  await once(silent, 'listening')
+  t.after(() => silent.close())
+  const timeout = AbortSignal.timeout.bind(AbortSignal)
+  t.mock.method(AbortSignal, 'timeout', () => timeout(50))
+  const destination = { url: `https://127.0.0.1:${silent.address().port}` }
+  await assert.rejects(pools()(t).call(post({ destination })), { message: 'dial tcp: i/o timeout' })
+})

@@ -26,9 +26,10 @@ const UNKNOWN_AUTHORITY = new Set([
   'CERT_SIGNATURE_FAILURE',
 ])
 
-interface Coded {
-  readonly code?: string
-  readonly message: string
+/** The code of a DOMException, such as the reason of an aborted signal, is a number. */
+function readCoded(error: unknown): { readonly code: string; readonly message: string } {
+  const { code, message } = error as Error & { readonly code?: unknown }
+  return { code: typeof code === 'string' ? code : '', message }
 }
 
 /** The error for a port on which nothing listens. */
@@ -37,14 +38,13 @@ export const connectionRefused = (host: string, port: number): Error =>
 
 /** Describes a failure to connect. `authority` is such as `1.2.3.4:443`. */
 export function connectFailure(error: unknown, authority: string): Error {
-  const { code = '', message } = error as Coded
+  const { code, message } = readCoded(error)
   const known = Object.hasOwn(CONNECT, code) ? CONNECT[code] : undefined
   if (known !== undefined) return new Error(`dial tcp ${authority}: ${known}`, { cause: error })
-  return new Error(handshake(code, error as Coded) ?? message, { cause: error })
+  return new Error(handshake(code, message) ?? message, { cause: error })
 }
 
-function handshake(code: string, error: Coded): string | undefined {
-  const { message } = error
+function handshake(code: string, message: string): string | undefined {
   if (code === 'ECONNRESET') return 'EOF'
   if (code === 'EPIPE') return 'write: broken pipe'
   if (message.includes('wrong version number')) return 'http: server gave HTTP response to HTTPS client'
@@ -112,8 +112,9 @@ export const isResponseTooLarge = (error: unknown): boolean =>
 
 /** Describes a failure after the request was sent. `limit` is the maximum response size in bytes. */
 export function describeResponseFailure(error: unknown, limit: number): Error {
-  const { code = '', message } = error as Coded
+  const { code, message } = readCoded(error)
   const text = ((): string => {
+    if ((error as Error).name === 'TimeoutError') return 'dial tcp: i/o timeout'
     if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') return `the response is larger than ${limit} bytes`
     if (code === 'UND_ERR_HEADERS_OVERFLOW') return 'net/http: server response headers exceeded 16384 bytes; aborted'
     if (code.startsWith('HPE_') || (error as Error).name === 'HTTPParserError')
