@@ -85,12 +85,22 @@ test('resolveIsolation names the first toleration or node label for which the ho
       /^spec\.isolation\.tolerations\[1\]\.operator: Unsupported value: "X"/,
     ],
     [{ tolerations: [{ key: 'gpu', value: true }] }, /^spec\.isolation\.tolerations\[0\]\.value must be a string/],
+    [{ tolerations: [{ key: 'a', efect: 'NoSchedule' }] }, /^spec\.isolation\.tolerations\[0\]\.efect is unknown/],
+    ...['300', 1.5].map((tolerationSeconds) => [
+      { tolerations: [{ key: 'a', effect: 'NoExecute', tolerationSeconds }] },
+      /^spec\.isolation\.tolerations\[0\]\.tolerationSeconds must be an integer/,
+    ]),
     [{ nodeSelector: { pool: 'a b' } }, /^spec\.isolation\.nodeSelector: Invalid value: "a b"/],
   ])
     assert.throws(
       () => resolveIsolation(isolation, owner),
       (error) => error instanceof IsolationError && message.test(error.message),
     )
-  const tolerations = [valid, { operator: 'Exists' }, { key: 'sla', operator: 'Gt', value: '900' }]
+  const tolerations = [
+    valid,
+    { operator: 'Exists' },
+    { ...valid, effect: 'NoExecute', tolerationSeconds: 300 },
+    { key: 'sla', operator: 'Gt', value: '900' },
+  ]
   assert.deepEqual(resolveIsolation({ tolerations }, owner).tolerations, tolerations)
 })

@@ -11,7 +11,7 @@ import { networkPolicyRules } from '../../machinery/kinds/networking/policy.ts'
 import { tolerations as validateTolerations } from '../../machinery/kinds/pod/placement.ts'
 import type { Level } from '../../machinery/podsecurity/policy.ts'
 import type { NetworkIsolation } from '../../syncer/policy/network-isolation.ts'
-import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
+import type { IsolationPolicy, Toleration } from '../../syncer/policy/isolation.ts'
 import { validateQuotaAndLimits } from './quota.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
@@ -105,11 +105,7 @@ function validatePlacement({
 }: Pick<IsolationPolicy, 'nodeSelector' | 'tolerations'>): void {
   const errors: FieldError[] = []
   validateLabels(nodeSelector, 'nodeSelector', errors)
-  // The CRD has no schema for a toleration.
-  for (const [i, toleration] of tolerations.entries())
-    for (const field of ['key', 'operator', 'value', 'effect'] as const)
-      if (typeof (toleration[field] ?? '') !== 'string')
-        throw new Error(`tolerations[${i}].${field} must be a string; put it in quotes`)
+  for (const [i, toleration] of tolerations.entries()) validateTolerationShape(toleration, `tolerations[${i}]`)
   // The feature gates of the host decide whether it accepts a comparison.
   const known = tolerations.map((one) =>
     one.operator === 'Lt' || one.operator === 'Gt' ? { ...one, operator: 'Exists', value: '' } : one,
@@ -117,6 +113,18 @@ function validatePlacement({
   validateTolerations(known, 'tolerations', errors)
   const [first] = errors
   if (first !== undefined) throw new Error(`${first.field}: ${first.message}`)
+}
+
+/** The CRD has no schema for a toleration. Without its misspelt field, a toleration would match more taints. */
+function validateTolerationShape({ tolerationSeconds, ...texts }: Toleration, path: string): void {
+  const seconds: unknown = tolerationSeconds ?? 0
+  if (!Number.isInteger(seconds) && typeof seconds !== 'bigint')
+    throw new Error(`${path}.tolerationSeconds must be an integer without quotes`)
+  for (const [field, value] of Object.entries<unknown>(texts)) {
+    if (!['key', 'operator', 'value', 'effect'].includes(field))
+      throw new Error(`${path}.${field} is unknown; the fields are key, operator, value, effect and tolerationSeconds`)
+    if (typeof (value ?? '') !== 'string') throw new Error(`${path}.${field} must be a string; put it in quotes`)
+  }
 }
 
 const LEVELS: readonly Level[] = ['privileged', 'baseline', 'restricted']
