@@ -6,6 +6,7 @@ import { isEverything, matchesLabels } from '../machinery/selector/labels.ts'
 import { isReason } from '../machinery/status.ts'
 import { readCapabilities } from '../manager/api/capabilities.ts'
 import { collectClassDefaults, listDefaultClasses, type VirtualClusterClass } from '../manager/api/class.ts'
+import { shortenMessage } from '../manager/api/conditions.ts'
 import { getEffectiveSpec, selectCreationFields } from '../manager/api/effective-spec.ts'
 import { InvalidSpecError } from '../manager/api/errors.ts'
 import { hasPhase } from '../manager/api/readiness.ts'
@@ -37,7 +38,7 @@ export interface ClassInForce {
 }
 
 const createFailure = ({ metadata }: VirtualCluster, problem: string): PredictedFailureError =>
-  new PredictedFailureError(`virtual cluster "${metadata.name!}" would fail: ${problem}`)
+  new PredictedFailureError(`virtual cluster "${metadata.name!}" would fail: ${shortenMessage(problem)}`)
 
 /** Runs a check, and returns undefined if the user may not read what the check needs. */
 type Attempt = <T>(subject: string, check: () => Promise<T>) => Promise<T | undefined>

@@ -3,14 +3,13 @@ import type { Connection } from '../client/connection.ts'
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
-import type { Event } from '../machinery/types/generated/kinds.ts'
 import { DEFAULT_INSTALLATION_NAMESPACE } from '../manager/api/deletion.ts'
 import { findUnappliedVersion } from '../manager/api/readiness.ts'
-import { REJECTED_STATUS_PREFIX } from '../manager/api/reasons.ts'
 import { acceptsRequests } from '../manager/api/lifecycle.ts'
 import { readKubeconfigSecret, type AdminKubeconfigs } from '../manager/api/admin-kubeconfigs.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, isUnserved } from './errors.ts'
+import { findStatusRejection } from './rejected-status.ts'
 
 export const DEFAULT_NAMESPACE = DEFAULT_INSTALLATION_NAMESPACE
 
@@ -124,8 +123,9 @@ export async function waitFor<T>(
     return await new Promise<T>((resolve, reject) => {
       timers.push(setTimeout(printReason, NOTICE_DELAY_MS))
       const late = async (): Promise<void> => {
-        const rejection = await describeRejectedStatus(host.client, informer.get(namespace, name))
-        const message = `timed out after ${seconds} s waiting for ${subject}: ${why()}${rejection}`
+        const object = informer.get(namespace, name)
+        const rejection = object && (await findStatusRejection(host.client, object))
+        const message = `timed out after ${seconds} s waiting for ${subject}: ${rejection ?? why()}`
         reject(new CliError(message, exitCodes.timeout, `See "${host.again(`status ${name}`)}" for details.`))
       }
       timers.push(setTimeout(() => void late(), seconds * 1000))
@@ -147,23 +147,6 @@ export async function waitFor<T>(
     timers.forEach(clearTimeout)
     stop?.()
   }
-}
-
-/** The command has already timed out, so an unreachable host delays its error by no more than this. */
-const EVENT_LOOKUP_TIMEOUT_MS = 2000
-
-/** Returns a clause for a message, which is empty if there is no such event or the user may not list events. */
-async function describeRejectedStatus(client: Client, object: VirtualCluster | undefined): Promise<string> {
-  if (object === undefined) return ''
-  const { namespace, uid } = object.metadata
-  const fieldSelector = `involvedObject.uid=${uid!},reason=Failed`
-  const query = { namespace: namespace!, fieldSelector, signal: AbortSignal.timeout(EVENT_LOOKUP_TIMEOUT_MS) }
-  const { items } = await client.list<Event>(resources.events, query).catch(() => ({ items: [] }))
-  const latest = items
-    .filter(({ message }) => message?.includes(REJECTED_STATUS_PREFIX))
-    .toSorted((a, b) => (a.lastTimestamp ?? '').localeCompare(b.lastTimestamp ?? ''))
-    .at(-1)
-  return latest === undefined ? '' : `; the manager reported at ${latest.lastTimestamp} that ${latest.message}`
 }
 
 /** Describes the state of a virtual cluster for a message. */

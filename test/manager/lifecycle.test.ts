@@ -226,6 +226,22 @@ test('a spec with very many validation errors fails with a short message, and th
   const rows = (await run('list')).stdout.split('\n').filter((row) => row.startsWith('verbose'))
   assert.equal(rows.length, 2)
   for (const row of rows) assert.match(row, /^.{0,300}spec\.audit\.policy.{0,1000} see "tenantry status"$/)
+  writeFileSync(
+    host.path('verbose.json'),
+    JSON.stringify({ audit: { policy: { rules: [{ level: 'x'.repeat(100_000) }] } } }),
+  )
+  const { stderr } = await run(`create predicted -f ${host.path('verbose.json')} --dry-run=server`)
+  assert.match(stderr, /would fail: spec\.audit\.policy.{0,8000} characters omitted/)
+})
+
+test('an unknown field of an audit policy is reported as an event', async () => {
+  await create('misspelt', { audit: { policy: { rules: [{ level: 'None', usres: ['a'] }, { level: 'Metadata' }] } } })
+  const fieldSelector = 'involvedObject.name=misspelt,reason=AuditFieldsIgnored'
+  const event = await eventually(
+    'it has the event',
+    async () => (await host.client.list(resources.events, { ...at, fieldSelector })).items[0],
+  )
+  assert.match(event.message, /^spec\.audit\.policy has unknown fields.* rules\[0\]\.usres$/)
 })
 
 /** Returns the function that allows them again. */
@@ -256,6 +272,9 @@ test('a wake that the status does not have yet outlasts the manager, and another
   const allow = await denyStatusUpdates('woken')
   assert.equal((await send(admin, MAPS)).code, 200)
   await deploy(await connect('woken'))
+  await eventually('the status command warns', async () =>
+    /warning: .*no status for woken/.test((await run('status woken')).stderr),
+  )
   await restart('data', async () => {
     assert.equal((await host.get('woken')).status.phase, 'Sleeping')
     await allow()
@@ -307,7 +326,9 @@ test('a status that the host rejects is reported as an event', async () => {
       assert.match(event.message, /^the status is outdated, because the host rejects it: .*no status for mute/)
       return true
     })
-  assert.match((await run('status mute')).stderr, /does not show the latest change.*--for virtualcluster\/mute/)
+  await eventually('the status command warns', async () =>
+    /warning: .*no status for mute/.test((await run('status mute')).stderr),
+  )
   for (const line of ['pause mute', 'delete mute-deleted'])
     await eventually(`"${line}" names the rejection`, async () => {
       assert.match((await run(`${line} --timeout 2`)).stderr, /timed out .*the host rejects it: .*no status for mute/)
@@ -315,7 +336,7 @@ test('a status that the host rejects is reported as an event', async () => {
     })
   await allow()
   await eventually('the status is current', async () => (await host.get('mute')).status.observedGeneration === 3)
-  assert.doesNotMatch((await run('status mute')).stderr, /latest change/)
+  assert.doesNotMatch((await run('status mute')).stderr, /warning/)
 })
 
 test('a pause does not clear StateOutdated, although it deletes the host pods that show the newer revision', async () => {

@@ -17,6 +17,7 @@ import { resolveNamespace } from '../namespace.ts'
 import { print, printMessage, formatTable } from '../output.ts'
 import { formatCount } from '../../operations/plural.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
+import { findStatusRejection } from '../../operations/rejected-status.ts'
 import { getVirtualCluster } from '../../operations/virtual-clusters.ts'
 
 export const command: Command = {
@@ -75,7 +76,7 @@ export const command: Command = {
               ),
         ].join('\n'),
       )
-      const warning = (await checkManagerLease(host.client)) ?? checkObservedGeneration(object)
+      const warning = (await checkManagerLease(host.client)) ?? (await checkStatus(host.client, object))
       if (warning !== undefined) printMessage(warning)
       return 0
     } catch (error) {
@@ -84,8 +85,11 @@ export const command: Command = {
   },
 }
 
-/** Only an event can say that the host rejects the status. */
-function checkObservedGeneration({ metadata, status }: VirtualCluster): string | undefined {
+/** Returns a warning if the status is outdated. */
+async function checkStatus(host: Client, object: VirtualCluster): Promise<string | undefined> {
+  const rejection = await findStatusRejection(host, object)
+  if (rejection !== undefined) return `warning: ${rejection}`
+  const { metadata, status } = object
   if (status?.observedGeneration === metadata.generation) return undefined
   const events = `kubectl events --namespace ${metadata.namespace!} --for virtualcluster/${metadata.name!}`
   return `warning: the status does not show the latest change yet; if that lasts, see "${events}" on the host`

@@ -17,7 +17,7 @@ const KEPT_START_LENGTH = 7000
 const KEPT_END_LENGTH = 1000
 
 /** The end of a message stays, because it gives the consequence or the fix. */
-function shortenMessage(message: string): string {
+export function shortenMessage(message: string): string {
   if (message.length <= MAX_CONDITION_MESSAGE_LENGTH) return message
   const note = `(${message.length - KEPT_START_LENGTH - KEPT_END_LENGTH} characters omitted)`
   return `${message.slice(0, KEPT_START_LENGTH)} … ${note} … ${message.slice(-KEPT_END_LENGTH)}`.toWellFormed()

@@ -186,6 +186,7 @@ export const EVENT_REASONS = {
     'A Secret of `spec.kubeconfigSecrets` is missing or outdated. See the condition KubeconfigsWritten.',
   KubeconfigSubjectMissing:
     'An entry of `spec.kubeconfigSecrets` names a ClusterRole or a ServiceAccount that the virtual cluster does not have.',
+  AuditFieldsIgnored: '`spec.audit.policy` has unknown fields, which the message names.',
   NotExposed: 'The host rejected an object that `spec.expose` requires.',
   'Unverified, WrongCertificate': 'The check of the external endpoint keeps failing. See the condition Exposed.',
   EndpointNotResolved: "The endpoint's DNS name does not resolve. Private nodes keep the previous addresses.",

@@ -122,6 +122,8 @@ export class ClusterRuntime {
   isDrained = false
   /** Whether the last drain has left host pods that do not terminate. */
   hasStuckPods = false
+  /** The message of the last event about unknown fields of the audit policy. */
+  auditWarning: string | undefined
   /** A user's request after this time, on the steady clock, cancels the sleep that is beginning. */
   quietSince: number | undefined
   /** Whether the store has the cluster's whole and current data. */

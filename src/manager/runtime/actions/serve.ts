@@ -10,6 +10,7 @@ import {
   type Reconciliation,
   type ResolvedSettings,
 } from '../context.ts'
+import { reportUnknownAuditFields } from '../reports/audit.ts'
 import { describeServing } from '../reports/serving.ts'
 import { ensureControlPlane, openPort, prewarmControlPlane } from './control-plane.ts'
 import { requireRoomForCopy } from './copy.ts'
@@ -51,6 +52,7 @@ export async function serve(
   )
   await step(cloneVolumes(context, current, plane))
   checkTokenSubjects(context, current, settings, plane, init.conditions)
+  reportUnknownAuditFields(context, current, settings)
   watchIdleness(context, current, settings, init.conditions)
   return {
     state: 'Serving',
