@@ -2,10 +2,11 @@
  * Stops a test process that does not exit, and prints what keeps it alive. Such a process would otherwise block the run
  * silently. The timer itself does not keep a process alive.
  */
+import { subscribe } from 'node:diagnostics_channel'
 import { writeSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
 
-/** Several times what the longest file takes on two busy cores. */
+/** Several times what the longest test takes on two busy cores. */
 const MINUTES = Number(process.env['TENANTRY_TEST_MINUTES'] || 15)
 
 function report() {
@@ -19,6 +20,7 @@ function report() {
 // The runner also loads this module, and has no time limit.
 if (isMainThread && process.env['NODE_TEST_CONTEXT'] !== undefined) {
   const timer = setTimeout(report, MINUTES * 60_000).unref()
-  // A long file emits this event after each of its tests, so that only a lack of progress stops it.
+  subscribe('tracing:node.test:end', () => timer.refresh())
+  // A long test or build emits this event after each step, so that only a lack of progress stops it.
   process.on('test:progress', () => timer.refresh())
 }

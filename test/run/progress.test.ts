@@ -125,3 +125,8 @@ test('a file that does not exit is stopped, and reports what keeps it alive', ()
   assert.equal(status, 1)
   assert.match(text, /✖ stays\.ts ended with exit code 1\n {4}not over after 0\.1 minutes; what keeps it: .*Timeout/)
 })
+
+test('the time limit of a file starts again after each test', () => {
+  const { status, text } = run(['advances.ts'], {}, [`--import=${join(import.meta.dirname, 'limit.js')}`])
+  assert.equal(status, 0, text)
+})

@@ -9,7 +9,7 @@ import { once } from 'node:events'
 import { connect as connectHttp2 } from 'node:http2'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { after, afterEach, before, describe, it } from 'node:test'
+import { after, before, describe, it } from 'node:test'
 import { connect } from 'node:tls'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { costly, type Costly } from './fuzz/costly.ts'
@@ -66,8 +66,6 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
     hostile.close()
     other.close()
   })
-  // On a busy machine this file takes longer than test/run/limit.js allows without a sign of progress.
-  afterEach(() => void process.emit('test:progress' as never))
 
   async function stats(): Promise<Stats> {
     assert.ok(child.connected, `the server ended with ${child.signalCode ?? child.exitCode}`)

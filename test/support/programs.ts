@@ -82,6 +82,8 @@ export function goProgram(name: ProgramName): string | undefined {
   })
   if (go.status !== 0) throw new Error(`${module} does not build:\n${go.stderr}`)
   renameSync(partial, built)
+  // With an empty cache, a build can take longer than test/run/limit.js allows a test.
+  process.emit('test:progress' as never)
   // Other checkouts may still use older builds, so keep those for a while.
   for (const old of globSync(`${name}-*`, { cwd: cache }))
     if (Date.now() - statSync(join(cache, old)).mtimeMs > WEEK) rmSync(join(cache, old))
