@@ -138,8 +138,7 @@ export class WireClient implements Client {
         events ??= chunk[0] === 0 ? await this.#frames() : lines(decode)
         for (const event of events(chunk)) {
           yield event as WatchEvent<T>
-          const turn = budget?.waitForTurn()
-          if (turn !== undefined) await turn
+          for (let full = budget?.waitIfExhausted(); full !== undefined; full = budget?.waitIfExhausted()) await full
           if (ended.aborted) return
         }
       }

@@ -10,6 +10,8 @@ import { toCliError } from '../operations/errors.ts'
 import { makeDataDir } from '../operations/paths.ts'
 import type { LabeledHost } from '../operations/virtual-clusters.ts'
 import type { Store } from '../store/contract.ts'
+import { TickLimit } from '../store/tick-limit.ts'
+import { setTickLimit } from '../store/time-budget.ts'
 import { createHostCheck, createStoreCheck } from './checks.ts'
 import { optimizeEarly } from './early-optimization.ts'
 import { registerHealthMetrics } from './health-metrics.ts'
@@ -52,6 +54,7 @@ interface ServeOptions {
 /** Runs one manager after another until `ended` resolves. @throws CliError */
 export async function serveManager(options: ServeOptions): Promise<void> {
   const { pod, probePort, log } = options
+  setTickLimit(new TickLimit(systemClock))
   const health: Health = { isReady: false, hasRun: false, host: await options.openHost(), localStore: undefined }
   const started: Check = { name: 'started', problem: () => (health.isReady ? undefined : 'the manager is starting') }
   const hostCheck: Check = { name: 'host', problem: () => createHostCheck(health.host).problem() }

@@ -46,6 +46,8 @@ const MAX_GATHER_TICKS = 4
 const EAGER_COMMIT_TRANSACTIONS = 8
 /** A backend's reply can arrive while the previous one is published, and Node then delivers it without an I/O poll. */
 const EAGER_COMMIT_BUDGET_MS = 5
+/** The part of each event-loop tick in which keyspaces are loaded, and their callers start clusters on them. */
+const OPEN_BUDGET_MS = 5
 /** The part of each event-loop tick in which a closing store frees its keyspaces. */
 const CLOSE_BUDGET_MS = 10
 /** The number of transactions that a keyspace adds to a commit before the next keyspace is served. */
@@ -102,6 +104,8 @@ class DurableStore implements Store, RangeOwner {
    * another.
    */
   readonly #reading = new Semaphore(2)
+
+  readonly #openBudget = new TimeBudget(OPEN_BUDGET_MS, () => performance.now())
 
   /** The queued transactions by keyspace, in round-robin order. */
   readonly #waiting = new Map<StoredRange, RangeQueue>()
@@ -260,6 +264,7 @@ class DurableStore implements Store, RangeOwner {
     await this.#dropping.get(id)?.catch(() => undefined)
     this.#checkWritable()
     const opened = await this.#openStored(id, born)
+    await this.#openBudget.waitForTurn()
     const { number, seed, createdAt, revision } = opened
     const range = new StoredRange(this, { id, seed, createdAt }, revision, base)
     this.#numbers.set(range, number)
@@ -279,6 +284,7 @@ class DurableStore implements Store, RangeOwner {
         : undefined
       // If the load throws, nothing awaits the read.
       next?.catch(() => undefined)
+      await this.#openBudget.waitForTurn()
       loadPage(range, page.rows, true)
       page = await next
     }

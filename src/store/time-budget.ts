@@ -1,47 +1,82 @@
-import { setImmediate as yieldToOthers } from 'node:timers/promises'
-
 /** Limits CPU-bound work to a time budget per event-loop tick, so that other work can run in between. */
+import type { TickLimit } from './tick-limit.ts'
+
+export interface EventLoop {
+  /** Calls the function once, after the next I/O poll. */
+  readonly later: (run: () => void) => void
+  /** Calls the function after all work that can run without an I/O poll. */
+  readonly behind: (run: () => void) => void
+}
+
+export const eventLoop: EventLoop = {
+  later: (run) => void setImmediate(run),
+  // A nextTick scheduled from a microtask runs after all microtasks, and the next one after their writes to TLS.
+  behind: (run) => queueMicrotask(() => process.nextTick(() => process.nextTick(run))),
+}
+
+let tickLimit: TickLimit | undefined
+
+/** Makes all budgets of this process share a limit, or removes it. */
+export function setTickLimit(limit: TickLimit | undefined): void {
+  tickLimit = limit
+}
+
 export class TimeBudget {
-  readonly #length: number
+  readonly #lengthMs: number
   readonly #elapsed: () => number
+  readonly #loop: EventLoop
   /** The end of this tick's budget, and a promise for the next tick. */
   #until = 0
   #next: Promise<void> | undefined
+  /** The callers of `waitForTurn`, in order of arrival. */
+  readonly #waiting: (() => void)[] = []
+  /** Whether a caller has its turn, or `#waiting` waits for the next tick. */
+  #isTaken = false
 
   /**
-   * @param length the milliseconds of each tick in which work may start
+   * @param lengthMs the part of each tick in which work may start
    * @param elapsed returns monotonic milliseconds
    */
-  constructor(length: number, elapsed: () => number) {
-    this.#length = length
+  constructor(lengthMs: number, elapsed: () => number, loop = eventLoop) {
+    this.#lengthMs = lengthMs
     this.#elapsed = elapsed
+    this.#loop = loop
   }
 
   /**
-   * Returns undefined if the budget allows more work, and otherwise a promise for the moment when it does. Callers resume one
-   * after another, so the budget also covers the microtasks that each of them starts.
+   * For concurrent callers, which would all pass `waitIfExhausted` before any of them uses time. One caller continues at a
+   * time, so the budget also covers the microtasks that it starts. Returns undefined if the caller may continue at once.
    */
   waitForTurn(): Promise<void> | undefined {
-    return this.waitIfExhausted() === undefined ? undefined : this.#waitForBudget()
-  }
-
-  async #waitForBudget(): Promise<void> {
-    do await yieldToOthers()
-    while (this.waitIfExhausted() !== undefined)
+    return !this.#isTaken && this.#takeTurn() ? undefined : new Promise((resume) => this.#waiting.push(resume))
   }
 
   /** Returns undefined if the budget allows more work, and otherwise a promise for the next tick. */
   waitIfExhausted(): Promise<void> | undefined {
     const now = this.#elapsed()
     if (this.#next === undefined) {
-      this.#until = now + this.#length
+      this.#until = tickLimit?.admit(this) === false ? now : now + this.#lengthMs
       this.#next = new Promise((resolve) => {
-        setImmediate(() => {
+        this.#loop.later(() => {
           this.#next = undefined
           resolve()
         })
       })
     }
     return now < this.#until ? undefined : this.#next
+  }
+
+  /** Returns false if the turn has to wait for the next tick. */
+  #takeTurn(): boolean {
+    this.#isTaken = true
+    const nextTick = this.waitIfExhausted()
+    if (nextTick === undefined) this.#loop.behind(this.#resumeNext)
+    else void nextTick.then(this.#resumeNext)
+    return nextTick === undefined
+  }
+
+  readonly #resumeNext = (): void => {
+    this.#isTaken = false
+    if (this.#waiting.length > 0 && this.#takeTurn()) this.#waiting.shift()!()
   }
 }

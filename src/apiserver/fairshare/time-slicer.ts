@@ -12,10 +12,10 @@
  * A round with nothing to do repays a slice of debt, so a busy tenant gets all the time that others leave, except while
  * that time is reserved: see {@link Reservations}.
  */
-import { LightSteps } from './light-steps.ts'
+import { eventLoop, TimeBudget, type EventLoop } from '../../store/time-budget.ts'
 import { Reservations } from './reservations.ts'
 
-export interface TimeSlicerOptions {
+export interface TimeSlicerOptions extends Partial<EventLoop> {
   /** Milliseconds that a tenant may run between two I/O polls. @default 0.5 */
   readonly slice?: number
   /** The slice in milliseconds while several tenants are active or one is busy. @default 0.15, at most `slice` */
@@ -27,10 +27,6 @@ export interface TimeSlicerOptions {
   readonly grace?: number
   /** Monotonic milliseconds. @default performance.now */
   readonly clock?: () => number
-  /** Calls the function once, after the next I/O poll. @default setImmediate */
-  readonly later?: (run: () => void) => void
-  /** Calls the function after all work that can run without an I/O poll. @default a nextTick after the microtasks */
-  readonly behind?: (run: () => void) => void
   /** Called right before a tenant's work starts or continues. @default none */
   readonly onTurn?: ((id: string) => void) | undefined
   /** Called after each round with the milliseconds in which a tenant's work ran or waited. @default none */
@@ -42,6 +38,8 @@ const TOGETHER = 50
 
 /** Up to this many in-flight tasks, a tenant counts as lightly loaded: see {@link TimeSlicer.follow}. */
 const FEW = 8
+/** The part of each tick for the background steps of all light tenants, such as clusters that start at once. */
+const LIGHT_BUDGET_MS = 10
 /** A tenant with this many steps waiting for a slice counts as busy too. */
 const MANY_WAITING = 32
 /**
@@ -135,7 +133,7 @@ export class TimeSlicer {
   /** The time until which each tenant counts as busy. */
   readonly #busy = new Map<string, number>()
   readonly #reservations = new Reservations()
-  readonly #lightSteps: LightSteps
+  readonly #lightSteps: TimeBudget
   /** When the previous round started. */
   #checkedAt = 0
   /** Unattributed milliseconds of this round. */
@@ -159,15 +157,9 @@ export class TimeSlicer {
     this.#onTurn = options.onTurn
     this.#onBusy = options.onBusy
     this.#clock = options.clock ?? (() => performance.now())
-    this.#later = options.later ?? ((run) => void setImmediate(run))
-    // A nextTick scheduled from a microtask runs after all microtasks, and the next one after their writes to TLS.
-    this.#behind = options.behind ?? ((run) => queueMicrotask(() => process.nextTick(() => process.nextTick(run))))
-    this.#lightSteps = new LightSteps({
-      clock: this.#clock,
-      later: this.#later,
-      behind: this.#behind,
-      onTurn: this.#onTurn,
-    })
+    this.#later = options.later ?? eventLoop.later
+    this.#behind = options.behind ?? eventLoop.behind
+    this.#lightSteps = new TimeBudget(LIGHT_BUDGET_MS, this.#clock, { later: this.#later, behind: this.#behind })
   }
 
   /** The work that waits for a time slice. */
@@ -210,7 +202,7 @@ export class TimeSlicer {
 
   /**
    * Like {@link enter}, for work that results from a tenant's requests: its controllers and the syncing of its pods. A
-   * tenant with a few tasks in flight continues immediately, within the budget of {@link LightSteps}. A tenant with
+   * tenant with a few tasks in flight continues immediately, within {@link LIGHT_BUDGET_MS}. A tenant with
    * thousands would lengthen every event-loop tick, and syncing any tenant's pod takes ten ticks. Its work therefore waits
    * for short slices, even while no other tenant is active: work that has started cannot be held back, and a pod that
    * arrives later would wait for all of it.
@@ -219,10 +211,15 @@ export class TimeSlicer {
   follow(id: string, inFlight: number): Promise<void> | undefined {
     const now = this.#clock()
     if (inFlight > FEW) this.#markBusy(id, now)
-    else if (this.reserve(id)) return this.#lightSteps.enter(id)
+    else if (this.reserve(id)) return this.#enterLightStep(id)
     this.#together = now + TOGETHER
     if (!this.#open) this.#start()
     return this.#requestSlice(id, false, this.#clock())
+  }
+
+  #enterLightStep(id: string): Promise<void> | undefined {
+    if (this.#lightSteps.waitIfExhausted() === undefined) return undefined
+    return this.#lightSteps.waitForTurn()?.then(() => this.#onTurn?.(id))
   }
 
   /** Records a step of a tenant's pod or controller, for which busy tenants yield. Returns false if the tenant is busy. */

@@ -48,7 +48,7 @@ const MAX_WAIT_MS = 30_000
 /** A waiting connection checks its route at least this often. */
 const RETRY_INTERVAL_MS = 250
 /** The part of each event-loop tick in which connections may start control planes. */
-const TICK_BUDGET_MS = 20
+const TICK_BUDGET_MS = 10
 const PEER_TIMEOUTS = { connectMs: 1000, responseMs: 3000 } as const
 /** The holder refuses before the sender's timeout, and the sender asks again. */
 const MAX_PEER_WAIT_MS = 2000

@@ -3,6 +3,7 @@ import { ignoreReasons } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
+import { TimeBudget } from '../../store/time-budget.ts'
 import type { RecordWarning } from '../work/warning-events.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import type { Host } from '../host/host.ts'
@@ -12,6 +13,9 @@ import type { SyncedKind } from '../resources/registry.ts'
 import { copyGeneratedSecrets } from '../lifecycle/generated-secrets.ts'
 import type { Session } from '../tenant/session.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
+
+/** The part of each event-loop tick for the first status of pods. One commit completes the bindings of many. */
+const FIRST_STATUS_BUDGET_MS = 10
 
 interface PatchTarget {
   readonly session: Session
@@ -25,6 +29,7 @@ export class ToTenantReconciler {
   readonly #host: Host
   readonly #hooksOf: HooksOf
   readonly #recordWarning: RecordWarning
+  readonly #firstStatusBudget = new TimeBudget(FIRST_STATUS_BUDGET_MS, () => performance.now())
 
   constructor(host: Host, hooksOf: HooksOf, recordWarning: RecordWarning) {
     this.#host = host
@@ -49,8 +54,10 @@ export class ToTenantReconciler {
     const update = session.kinds.of(kind).toTenant?.(object, host, session)
     if (update === undefined) return undefined
     if (update.warning !== undefined) this.#recordWarning(session, object, 'NotCarried', update.warning)
-    if (update.bind !== undefined && (await hooks.bind?.(session, object, host, update.bind)) === false)
-      return undefined
+    if (update.bind !== undefined) {
+      if ((await hooks.bind?.(session, object, host, update.bind)) === false) return undefined
+      await this.#firstStatusBudget.waitForTurn()
+    }
     try {
       if (update.volume !== undefined) await hooks.applyVolume?.(session, update.volume)
       // The patch carries a resourceVersion, so that it cannot overwrite a list that the tenant has changed meanwhile.

@@ -118,10 +118,11 @@ test('PendingTracker reports a queue that moves too slowly to drain', async () =
   assert.ok(reports.length > 0)
 })
 
-test('PendingTracker reports for one tenant while the API server of another hangs', () => {
+test('PendingTracker reports for one tenant while the API server of another hangs', async () => {
   const { reports, run } = setUp((key) => (key.startsWith('stuck') ? new Promise(() => {}) : Promise.resolve()))
   for (let i = 0; i < 100; i++) run(`stuck-${i}`, REJECTED, 'other')
   run('a', REJECTED)
+  await turn()
   assert.deepEqual(reports.at(-1), ['a', 'denied'])
   assert.ok(reports.length < 20)
 })

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as yieldToOthers } from 'node:timers/promises'
+import { MAX_TICK_MS, TickLimit } from './tick-limit.ts'
+import { eventLoop, setTickLimit, TimeBudget } from './time-budget.ts'
+
+/** An event loop with a simulated clock. `run` returns the log of the steps, with a bar for each I/O poll. */
+function createLoop() {
+  const [log, immediates, timers] = [[], [], []]
+  let nowMs = 0
+  const steady = () => nowMs
+  return {
+    timers,
+    createLimit: () => new TickLimit({ steady, after: (_, run) => timers.push(run) }),
+    createBudget: (ms) => new TimeBudget(ms, steady, { ...eventLoop, later: (run) => immediates.push(run) }),
+    async step(budget, name, ms) {
+      await budget.waitForTurn()
+      log.push(name)
+      nowMs += ms
+    },
+    async run() {
+      await yieldToOthers()
+      while (immediates.length > 0) {
+        log.push('|')
+        for (const run of [...timers.splice(0), ...immediates.splice(0)]) {
+          run()
+          await yieldToOthers()
+        }
+      }
+      return log.join(' ')
+    },
+  }
+}
+
+test('TimeBudget spreads callers that arrive together over several ticks, in their order', async () => {
+  const loop = createLoop()
+  const budget = loop.createBudget(10)
+  for (const name of 'abcdefgh') void loop.step(budget, name, 4)
+  assert.equal(await loop.run(), 'a b c | d e f | g h |')
+  assert.equal(budget.waitForTurn(), undefined)
+})
+
+test('TimeBudget goes on after a caller has failed or waits for I/O', async () => {
+  const loop = createLoop()
+  const budget = loop.createBudget(10)
+  const failed = assert.rejects(loop.step(budget, 'a', 1).then(() => Promise.reject(new Error('refused'))))
+  void loop.step(budget, 'b', 1).then(() => new Promise(() => undefined))
+  void loop.step(budget, 'c', 1)
+  assert.equal(await loop.run(), 'a b c |')
+  await failed
+})
+
+test('TickLimit defers the budgets of a long tick, except the one that has waited longest', async (t) => {
+  const loop = createLoop()
+  setTickLimit(loop.createLimit())
+  t.after(() => setTickLimit(undefined))
+  for (const name of 'abcd') {
+    const budget = loop.createBudget(1)
+    for (let i = 0; i < (name === 'a' ? 5 : 1); i++) void loop.step(budget, name, MAX_TICK_MS)
+    await yieldToOthers()
+  }
+  assert.equal(await loop.run(), 'a | a b | a c | a d | a |')
+})
+
+test('TickLimit admits every budget of a short tick, and has no timer once they are idle', () => {
+  const { createLimit, timers } = createLoop()
+  const limit = createLimit()
+  assert.deepEqual([limit.admit({}), limit.admit({}), timers.length], [true, true, 1])
+  timers.shift()()
+  timers.shift()()
+  assert.equal(timers.length, 0)
+})
