@@ -1,5 +1,5 @@
 /** Registers the process metrics, under the names that the Prometheus client libraries use. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
 import type { Registry } from '../../apiserver/metrics/registry.ts'
 
 export function registerProcessMetrics(registry: Registry): void {
@@ -57,7 +57,8 @@ function readOctets(name: string): number {
 
 function countOpenFiles(): number {
   try {
-    return readdirSync('/proc/self/fd').length
+    // Linux 6.2 and later report the count as the size. A listing takes long, because each cluster has a socket.
+    return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length
   } catch {
     return -1
   }
