@@ -16,3 +16,9 @@ export async function forEachInBatches<T>(
   for (const item of items) if (started.push(work(item)) % batchSize === 0) await yieldToOthers()
   await Promise.all(started)
 }
+
+/** Resolves after the next I/O poll. A single `setImmediate` in an I/O callback would run before that. */
+export async function waitForPoll(): Promise<void> {
+  await yieldToOthers()
+  await yieldToOthers()
+}

@@ -4,6 +4,7 @@ import { dirname } from 'node:path'
 import type { ManagerOptions } from './options.ts'
 import { startSingletons } from './singletons.ts'
 import type { Client, Informer } from '../client/contract.ts'
+import { forEachInBatches } from '../client/batches.ts'
 import { listAll } from '../client/list-all.ts'
 import { resources } from '../client/resources.ts'
 import type { Owner } from '../syncer/host/control-plane-services.ts'
@@ -18,7 +19,7 @@ import { DnsServers } from './networking/dns-servers.ts'
 import { readHostDomains } from './networking/resolv-conf.ts'
 import { Trials } from './quarantine/trials.ts'
 import type { Reconciler } from './controller/reconciler.ts'
-import { ReconcileQueue, toOwner, type RunIfHeld } from './controller/queue.ts'
+import { ENQUEUE_BATCH_SIZE, ReconcileQueue, toOwner, type RunIfHeld } from './controller/queue.ts'
 import type { StateRegistry } from './state/registry.ts'
 import type { Leadership } from './leader-election/elector.ts'
 import type { Coordinator } from './replicas/coordinator.ts'
@@ -101,24 +102,17 @@ export class ManagerParts {
         runtime?.plane?.markOutdated?.()
         runtime?.load()
       },
-      onHostAddresses: () => {
-        for (const owner of this.dns.listOwnersWithServers()) this.enqueue(owner)
-      },
+      onHostAddresses: () => this.enqueueAll(this.dns.listOwnersWithServers()),
       onSharedServices: (id) => this.runtimes.findById(id)?.enqueue(),
       onNamedObject: (object) => this.runtimes.list().forEach((runtime) => runtime.noticeHostObject(object)),
-      onOverheads: () => {
-        for (const object of this.informer?.list() ?? [])
-          if (object.status?.isolation?.quota !== undefined) this.enqueue(toOwner(object))
-      },
+      onOverheads: () => this.#enqueueSelected(({ status }) => status?.isolation?.quota !== undefined),
     })
     this.classes = new ClassCatalog({
       host: this.host,
       log: options.log,
       isolation: options.isolation,
       rules: this.syncer.rules,
-      requeue: (selects) => {
-        for (const object of this.informer?.list() ?? []) if (selects(object)) this.enqueue(toOwner(object))
-      },
+      requeue: (selects) => this.#enqueueSelected(selects),
     })
     this.services = new ControlPlaneServices(this.host, options.advertised, {
       pod: options.pod,
@@ -226,5 +220,13 @@ export class ManagerParts {
   /** Reconciles a virtual cluster again. */
   enqueue(owner: Owner): void {
     this.queue.add(owner)
+  }
+
+  enqueueAll(owners: readonly Owner[]): void {
+    void forEachInBatches(owners, (owner) => this.queue.addInBackground(owner), ENQUEUE_BATCH_SIZE)
+  }
+
+  #enqueueSelected(selects: (object: VirtualCluster) => boolean): void {
+    this.enqueueAll(this.informer?.list().filter(selects).map(toOwner) ?? [])
   }
 }

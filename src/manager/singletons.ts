@@ -1,4 +1,5 @@
 /** The controllers that an installation runs once: in its only manager, or in one of its replicas. */
+import { forEachInBatches } from '../client/batches.ts'
 import type { Client, Informer } from '../client/contract.ts'
 import type { VirtualCluster } from './api/virtual-cluster.ts'
 import type { ClassCatalog } from './controller/classes/catalog.ts'
@@ -51,7 +52,11 @@ export function startSingletons(options: SingletonOptions): () => Promise<void> 
     new ExpiryController({ host, virtualClusters, identity, uptime, classes, history, clock, log }),
     new ClaimGuard({ host, virtualClusters, identity, classes, pod, queue: options.newQueue(), log }),
   ]
-  for (const controller of controllers) controller.start()
+  // Each controller reads all virtual clusters at its start.
+  const started = forEachInBatches(controllers, (controller) => controller.start(), 1)
   const stopMonitor = options.monitor?.start({ ...options, namespace: leadership.namespace })
-  return async () => void (await Promise.all([stopMonitor?.(), ...controllers.map((controller) => controller.stop())]))
+  return async () => {
+    await started
+    await Promise.all([stopMonitor?.(), ...controllers.map((controller) => controller.stop())])
+  }
 }

@@ -117,7 +117,7 @@ export class Cache<T extends KubeObject> {
   /** Replaces the contents of the cache. All changes are applied before the first event is delivered. */
   replace(objects: readonly T[]): void {
     const events: InformerEvent<T>[] = []
-    const kept = new Set(objects.map((object) => this.#findSlot(object)))
+    const kept = new Set(this.size === 0 ? [] : objects.map((object) => this.#findSlot(object)))
     for (const slot of this.#slots) {
       if (kept.has(slot)) continue
       this.#remove(slot)

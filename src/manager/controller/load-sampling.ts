@@ -1,4 +1,5 @@
 /** Samples the load of the virtual clusters with `spec.engine: auto`, and reconciles those whose engine should change. */
+import { forEachInBatches } from '../../client/batches.ts'
 import { every } from '../../client/clock.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { addSample, AUTO_ENGINE, chooseEngine } from '../lifecycle/auto-engine.ts'
@@ -11,7 +12,8 @@ type SamplingContext = Pick<ReconcileContext, 'runtimes' | 'clock' | 'transfers'
 /** Starts one timer for all virtual clusters. Returns a function that stops it. */
 export function startLoadSampling(context: SamplingContext): () => void {
   return every(context.clock, AUTO_ENGINE.sampleIntervalMs, () => {
-    for (const runtime of context.runtimes.list()) if (needsSample(runtime)) void sample(context, runtime)
+    const due = context.runtimes.list().filter(needsSample)
+    void forEachInBatches(due, (runtime) => needsSample(runtime) && sample(context, runtime))
   })
 }
 

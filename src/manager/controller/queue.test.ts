@@ -5,11 +5,15 @@ import { createFairQueue } from '../../client/fair-queue.ts'
 import { errors } from '../../machinery/status.ts'
 import { ReconcileQueue } from './queue.ts'
 
-function startQueue(t, { count, metadata = {}, clock = { steady: () => 0 }, reconcile, log }) {
+function startQueue(t, { count, workers = 2, metadata = {}, clock = { steady: () => 0 }, reconcile, log }) {
   const queue = new ReconcileQueue({ queue: createFairQueue(), clock, log, runIfHeld: (_, work) => work(t.signal) })
   for (let i = 0; i < count; i++) queue.add({ namespace: 'team', name: `t-${i}` })
-  queue.start(2, { reconciler: { reconcile }, virtualClusters: { get: () => ({ metadata }) } })
+  queue.start(workers, {
+    reconciler: { reconcile },
+    virtualClusters: { get: (_, name) => ({ metadata: { name, ...metadata } }) },
+  })
   t.after(() => queue.close())
+  return queue
 }
 
 test('ReconcileQueue lets other work run between reconciliations that need no I/O', async (t) => {
@@ -17,6 +21,23 @@ test('ReconcileQueue lets other work run between reconciliations that need no I/
   startQueue(t, { count: 1000, clock: { steady: () => count }, reconcile: async () => void count++ })
   await yieldToOthers()
   assert.ok(count > 0 && count < 50, `${count}`)
+})
+
+test('ReconcileQueue lets other work run between the workers that start at once', async (t) => {
+  let count = 0
+  const reconcile = () => new Promise(() => count++)
+  startQueue(t, { count: 64, workers: 64, clock: { steady: () => count }, reconcile })
+  await yieldToOthers()
+  assert.ok(count > 0 && count <= 20, `${count}`)
+})
+
+test('ReconcileQueue reconciles a single change before the rest of a change to many clusters', async (t) => {
+  const names = []
+  const queue = startQueue(t, { count: 0, reconcile: async ({ metadata }) => void names.push(metadata.name) })
+  for (let i = 0; i < 100; i++) queue.addInBackground({ namespace: 'team', name: `t-${i}` })
+  queue.add({ namespace: 'team', name: 't-99' })
+  await yieldToOthers()
+  assert.deepEqual([names.indexOf('t-99'), names.length], [2, 100])
 })
 
 test('ReconcileQueue occupies a worker with a deletion only until its purge starts', async (t) => {

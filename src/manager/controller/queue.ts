@@ -43,6 +43,8 @@ export interface WorkerContext {
 
 /** The part of each event-loop tick in which reconciliations may start. */
 const TICK_BUDGET_MS = 10
+/** How many clusters to add in one tick. It is large, because a waiting client can advance only a queued cluster. */
+export const ENQUEUE_BATCH_SIZE = 250
 /** Each VirtualCluster is a flow of the queue, with this one key. */
 const KEY = 'virtualcluster'
 const toFlow = ({ namespace, name }: Owner): string => `${namespace}/${name}`
@@ -73,6 +75,11 @@ export class ReconcileQueue {
   /** Adds an existing cluster after a start or a takeover. Other work goes first, until a client connects to it. */
   addExisting(owner: Owner): void {
     this.#onDemand.add(toFlow(owner))
+    this.addInBackground(owner)
+  }
+
+  /** For a change that concerns many clusters. Work that a user waits for goes first, and {@link add} promotes the cluster. */
+  addInBackground(owner: Owner): void {
     this.#options.queue.addOld(toFlow(owner), KEY, owner)
   }
 
@@ -110,11 +117,11 @@ export class ReconcileQueue {
 
   async #work(context: WorkerContext): Promise<void> {
     for (;;) {
-      // A reconciliation that changes nothing needs no I/O, so thousands would follow each other in one tick.
-      await this.#budget.waitForTurn()
       const taken = await this.#options.queue.take()
       if (taken === undefined) return
       this.#onDemand.delete(taken.flow)
+      // All idle workers can wake at once, and a reconciliation that changes nothing needs no I/O.
+      await this.#budget.waitForTurn()
       const object = context.virtualClusters.get(taken.item.namespace, taken.item.name)
       const purging = Promise.withResolvers<void>()
       const step = this.#options.runIfHeld(taken.flow, (signal) =>

@@ -10,12 +10,9 @@ import type { ControlPlaneServices } from '../networking/host-services.ts'
 import type { Coordinator } from '../replicas/coordinator.ts'
 import { findPublishedPort } from '../runtime/actions/expose.ts'
 import { keyOf, type StateRegistry, type Tombstone } from '../state/registry.ts'
-import type { ReconcileQueue, RunIfHeld } from './queue.ts'
+import { ENQUEUE_BATCH_SIZE, type ReconcileQueue, type RunIfHeld } from './queue.ts'
 import type { Reconciler } from './reconciler.ts'
 import { acceptsRequests } from '../api/lifecycle.ts'
-
-/** Large, because a waiting client can advance only a queued cluster. */
-const ENQUEUE_BATCH_SIZE = 1000
 
 export interface StartupContext {
   readonly virtualClusters: Informer<VirtualCluster>
@@ -122,10 +119,11 @@ export function warnAboutOrphans(
     if (state !== undefined && !states.isDeleted(toStateId(state))) known.add(state)
     named.set(keyOf(object), state)
   }
-  const orphans = new Set<string>(states.listOrphans())
+  let orphans: ReadonlySet<string> | undefined
   for (const [id, owners] of onHost) {
     const fields = { virtualCluster: [...owners].join() }
     if (states.isDeleted(toStateId(id))) {
+      orphans ??= new Set(states.listOrphans())
       if (orphans.has(id))
         log.warn(`the host has objects of a deleted virtual cluster: run "tenantry orphans --delete ${id}"`, fields)
       continue

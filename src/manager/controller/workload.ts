@@ -59,7 +59,7 @@ export class ShardWorkload implements Workload {
     const { services, queue } = this.#options
     if (shards.includes(FIRST_SHARD)) {
       this.#options.startSingletons()
-      // Each of them has read all virtual clusters.
+      // That has read all virtual clusters.
       await yieldToOthers()
     }
     const queued = enqueueExisting(queue, services, shards.flatMap((shard) => this.listClusters(shard)).map(parseOwner))

@@ -4,6 +4,7 @@
  *
  * Nothing is stored about an unloaded cluster. A new process opens each keyspace once and reads from it what is due.
  */
+import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import type { Clock } from '../../client/clock.ts'
 import type { MemoryBudget } from './budget.ts'
 
@@ -50,6 +51,8 @@ const MAX_INTERVAL_MS = 60_000
 const BUSY_INTERVAL_MS = 500
 /** How many clusters that are not current are loaded in each interval. */
 const CATCH_UP_BATCH = 8
+/** Clusters that started together become idle together. */
+const CHECKS_PER_TICK = 25
 
 interface Notes {
   revision: number
@@ -65,6 +68,7 @@ export class Unloader {
   readonly #residents = new Map<Resident, Notes>()
   readonly #unsubscribe: () => void
   #timer: { readonly at: number; cancel(): void } | undefined
+  #isChecking = false
 
   constructor(options: UnloaderOptions) {
     this.#options = options
@@ -92,13 +96,13 @@ export class Unloader {
   /** Unloads small idle clusters, the longest idle first, until `hasRoom` returns true. */
   makeRoom(hasRoom: () => boolean): void {
     if (hasRoom()) return
-    const idle = [...this.#residents]
-      .filter(([resident]) => resident.isLoaded && this.#isSmall(resident))
-      .map(([resident, notes]) => ({ resident, notes, idleMs: this.#measureIdleMs(resident, notes) }))
+    const idle = [...this.#residents.keys()]
+      .filter((resident) => resident.isLoaded && this.#isSmall(resident))
+      .map((resident) => ({ resident, idleMs: this.#measureIdleMs(resident, this.#residents.get(resident)!) }))
       .filter(({ idleMs }) => idleMs >= PRESSURE_IDLE_MS)
       .sort((a, b) => b.idleMs - a.idleMs)
-    for (const { resident, notes } of idle) {
-      void this.#unloadIfIdle(resident, notes)
+    for (const { resident } of idle) {
+      void this.#unloadIfIdle(resident, this.#residents.get(resident)!)
       if (hasRoom()) return
     }
   }
@@ -139,11 +143,13 @@ export class Unloader {
     const at = clock.steady() + boundedMs
     if (this.#residents.size === 0 || at >= (this.#timer?.at ?? Infinity)) return
     this.#timer?.cancel()
-    this.#timer = { at, cancel: clock.after(boundedMs, () => this.#check()) }
+    this.#timer = { at, cancel: clock.after(boundedMs, () => void this.#check()) }
   }
 
-  #check(): void {
+  async #check(): Promise<void> {
     this.#timer = undefined
+    if (this.#isChecking) return this.checkSoon()
+    this.#isChecking = true
     this.makeRoom(() => !this.#isMemoryNeeded)
     const now = this.#options.clock.now()
     let nextMs = this.#isMemoryNeeded ? PRESSURE_IDLE_MS : MAX_INTERVAL_MS
@@ -152,8 +158,10 @@ export class Unloader {
     const batch = totalBytes > budgetBytes ? 1 : CATCH_UP_BATCH
     let catchingUp = 0
     for (const { isLoading } of this.#residents.values()) if (isLoading) catchingUp++
+    let checked = 0
     for (const [resident, notes] of this.#residents) {
-      if (notes.isLoading) continue
+      if (++checked % CHECKS_PER_TICK === 0) await yieldToOthers()
+      if (notes.isLoading || this.#residents.get(resident) !== notes) continue
       if (resident.isLoaded) {
         resident.refresh?.()
         if (this.#measureIdleMs(resident, notes) >= IDLE_MS) void this.#unloadIfIdle(resident, notes)
@@ -165,6 +173,7 @@ export class Unloader {
         })
       } else nextMs = Math.min(nextMs, resident.isCurrent ? notes.dueAt - resident.leadMs - now : 0)
     }
-    this.#schedule(nextMs)
+    this.#isChecking = false
+    this.#schedule(nextMs - (this.#options.clock.now() - now))
   }
 }

@@ -12,6 +12,7 @@
  */
 import { createHash } from 'node:crypto'
 import { isIP } from 'node:net'
+import { waitForPoll } from '../../client/batches.ts'
 import { systemClock, type Clock } from '../../client/clock.ts'
 import type { Client, Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
@@ -109,7 +110,11 @@ export class ControlPlaneServices {
   /** The ports that the EndpointSlices of DNS Services name. */
   readonly dnsPorts: PublishedPorts = {
     portOf: (cluster) => this.#slices.byIndex(OWNER_INDEX, cluster).flatMap(listDnsPorts)[0],
-    clustersAt: (port) => this.#slices.byIndex(DNS_PORT_INDEX, String(port)).map((slice) => keyOf(findOwner(slice)!)),
+    clustersAt: (port) =>
+      this.#slices
+        .byIndex(PORT_INDEX, String(port))
+        .filter((slice) => listDnsPorts(slice).includes(port))
+        .map((slice) => keyOf(findOwner(slice)!)),
   }
 
   /**
@@ -123,8 +128,6 @@ export class ControlPlaneServices {
     this.#services = host.informer(resources.services, CONTROL_PLANE_SELECTION)
     this.#slices = host.informer(resources.endpointslices, CONTROL_PLANE_SELECTION)
     for (const informer of [this.#services, this.#slices]) addOwnerIndex(informer)
-    this.#slices.addIndex(DNS_PORT_INDEX, (slice) => listDnsPorts(slice).map(String))
-    this.#slices.addIndex(PORT_INDEX, ({ ports }) => (ports ?? []).map(({ port }) => String(port)))
   }
 
   /** The addresses that the Services forward to. */
@@ -155,16 +158,20 @@ export class ControlPlaneServices {
     return this.#addresses.length > 0
   }
 
+  /** Must resolve before a port is looked up. */
   async ready(): Promise<void> {
     await Promise.all([this.#services.ready(), this.#slices.ready()])
+    // One tick has stored the EndpointSlices of all virtual clusters, so this pass gets another.
+    await waitForPoll()
+    this.#slices.addIndex(PORT_INDEX, ({ ports }) => (ports ?? []).map(({ port }) => String(port)))
   }
 
   /** Calls `handler` when a Service or an EndpointSlice is changed or deleted. Returns a function that unsubscribes. */
   onChange(handler: (owner: Owner) => void): () => void {
     const stops = [this.#services, this.#slices].map((informer) =>
       informer.onEvent(({ type, object }) => {
-        const owner = findOwner(object)
-        if (type !== 'add' && owner !== undefined) handler(owner)
+        const owner = type === 'add' ? undefined : findOwner(object)
+        if (owner !== undefined) handler(owner)
       }),
     )
     return () => stops.forEach((stop) => stop())
@@ -433,7 +440,6 @@ function buildMetadata({ namespace, name }: Owner, role: ServiceRole, own: strin
 }
 
 /** An index of DNS EndpointSlices by port. */
-const DNS_PORT_INDEX = 'dns-port'
 /** An index of all EndpointSlices by port. */
 const PORT_INDEX = 'published-port'
 const keyOf = ({ namespace, name }: Owner): string => `${namespace}/${name}`

@@ -34,6 +34,7 @@ type Readiness = readonly [reason: keyof typeof CLASS_REASONS, message: string]
 
 /** All classes are reconciled together, under this one key, because the policy holds all of them. */
 const KEY = 'classes'
+const CLASS_INDEX = 'class'
 const MAX_LISTED_NAMES = 10
 const TOO_LARGE =
   'the class is too large for it, so users need the verb "escalate" to set further fields; move inline content of spec.defaults into ConfigMaps, or delete other classes'
@@ -53,6 +54,7 @@ export class ClassController {
     const { catalog, virtualClusters } = this.#options
     const { informer } = catalog
     if (informer === undefined) return
+    virtualClusters.addIndex(CLASS_INDEX, listUsedClasses)
     this.#stops.push(
       informer.onEvent(() => this.#enqueue()),
       virtualClusters.onEvent((event) => {
@@ -92,7 +94,6 @@ export class ClassController {
 
   /** An error for one object does not hold up the others. It is thrown at the end. */
   async #reconcile(classes: readonly VirtualClusterClass[]): Promise<void> {
-    const clusters = classes.length === 0 ? [] : this.#options.virtualClusters.list()
     const policy = this.#policy.update(classes.length === 0 ? undefined : this.#buildTable(classes))
     const findPolicyError = (name: string): Promise<string | undefined> =>
       policy.then(
@@ -100,7 +101,7 @@ export class ClassController {
         (error: Error) => error.message,
       )
     const updates = classes.map(async (object) => {
-      const users = clusters.filter((cluster) => listUsedClasses(cluster).includes(object.metadata.name!)).map(keyOf)
+      const users = this.#options.virtualClusters.byIndex(CLASS_INDEX, object.metadata.name!)
       await this.#setFinalizer(object, users.length > 0)
       const policyError = await findPolicyError(object.metadata.name!)
       await this.#writeStatus(object, users.length, this.#describe(object, users, policyError))
@@ -122,10 +123,10 @@ export class ClassController {
     }
   }
 
-  #describe(object: VirtualClusterClass, users: readonly string[], policyError: string | undefined): Readiness {
+  #describe(object: VirtualClusterClass, users: readonly VirtualCluster[], policyError: string | undefined): Readiness {
     if (object.metadata.deletionTimestamp !== undefined && users.length > 0) {
       const more = users.length > MAX_LISTED_NAMES ? ` and ${users.length - MAX_LISTED_NAMES} more` : ''
-      const names = users.toSorted().slice(0, MAX_LISTED_NAMES).join(', ') + more
+      const names = users.map(keyOf).sort().slice(0, MAX_LISTED_NAMES).join(', ') + more
       return [
         'InUse',
         `the class cannot be deleted while it is used by ${names}; delete them or change their spec.className`,
@@ -170,7 +171,7 @@ const NO_CLASSES: readonly string[] = []
 
 /** A virtual cluster that the manager has rejected does not hold the class that it only names. */
 function listUsedClasses({ spec, status }: VirtualCluster): readonly string[] {
-  if (spec.className === undefined && status?.class === undefined) return NO_CLASSES
-  const names = [status?.class?.name, status?.phase === 'Failed' ? undefined : spec.className]
-  return [...new Set(names)].filter((name) => name !== undefined)
+  const applied = status?.class?.name
+  const named = status?.phase === 'Failed' || spec.className === applied ? undefined : spec.className
+  return [applied, named].filter((name) => name !== undefined)
 }
