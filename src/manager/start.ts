@@ -1,5 +1,5 @@
 /** The steps of a manager's start, in their order. */
-import { setImmediate as yieldToOthers } from 'node:timers/promises'
+import { waitForPoll } from '../client/batches.ts'
 import { createEventRecorder } from '../client/events.ts'
 import { retryTransient } from '../client/retry.ts'
 import { listClusters } from '../syncer/host/inventory.ts'
@@ -46,13 +46,15 @@ const EVENT_DELAY_MS = 100
 /** @throws LeaseHeldError if a manager with a different data directory holds the Lease */
 export async function startManager(parts: ManagerParts): Promise<void> {
   const { engines, storage, store, place, host, log } = parts.options
-  await retryTransient(() => installCrd(host, log, () => preparePolicy(parts.options)))
+  const { signal } = parts.stopping
+  // A stop does not wait for the start, so nothing would stop what a later step starts.
+  const step = <T>(work: Promise<T>): Promise<T> => work.finally(() => signal.throwIfAborted())
+  await step(retryTransient(() => installCrd(host, log, () => preparePolicy(parts.options))))
   await parts.options.watchdog?.start(parts.leadership.leaseDurationMs)
   const data = parts.options.installation ?? (await store.open(REGISTRY_KEYSPACE)).identity.seed
   // Other managers look for the Lease there, so a host has one manager unless each is given its own namespace.
   const namespace = parts.options.namespace ?? (await retryTransient(() => getInstallationNamespace(host))) ?? 'default'
   const coordinator = parts.coordinator
-  const { signal } = parts.stopping
   const { version, isolation: { sandbox, gate } = {} } = parts.options
   const capabilities = {
     sandbox: sandbox !== undefined,
@@ -60,18 +62,21 @@ export async function startManager(parts: ManagerParts): Promise<void> {
     namespaces: host.namespaces,
   }
   const candidate = { namespace, data, version, capabilities, ...(place !== undefined && { place }) }
-  await coordinator.join(candidate, signal)
+  signal.throwIfAborted()
+  await step(coordinator.join(candidate, signal))
   claimDataFormat(coordinator.registry, log)
-  await retryTransient(() => reconcilePolicy(parts.options))
-  await parts.replication?.start(() => parts.dns.listOwners().forEach((owner) => parts.enqueue(owner)))
+  await step(retryTransient(() => reconcilePolicy(parts.options)))
+  await parts.replication?.start(() => parts.enqueueAll(parts.dns.listOwners()))
+  signal.throwIfAborted()
   await Promise.all([
     parts.syncer.start(),
     parts.classes.start(),
     ...Object.values(engines).map((engine) => engine.open(parts.host)),
   ])
+  signal.throwIfAborted()
   const informer = watchVirtualClusters(parts.host)
   parts.informer = informer
-  await Promise.all([informer.ready(), parts.services.ready(), parts.activator.slices.ready()])
+  await step(Promise.all([informer.ready(), parts.services.ready(), parts.activator.slices.ready()]))
   const hostObjects = await parts.syncer.listAllHostObjects()
   const onHost = listClusters(hostObjects)
   const entries = coordinator.registry
@@ -81,21 +86,22 @@ export async function startManager(parts: ManagerParts): Promise<void> {
       ? new HostHistory({ ...parts.options, host: parts.host, namespace, entries, virtualClusters: informer })
       : undefined
   // This and several later steps each read all virtual clusters.
-  await yieldToOthers()
+  await step(waitForPoll())
   const states = await StateRegistry.open({
     entries,
     listStoredIds: () => storage.listStoredIds(),
     virtualClusters: informer,
     onHost,
     hasHostObjects: (id) => parts.syncer.hasHostObjects(id),
-    hostId: await readHostId(host, namespace),
+    hostId: await step(readHostId(host, namespace)),
     namespaces: host.namespaces,
     hasService: (owner) => parts.services.has(owner, 'api'),
     arrived: (id) => parts.transfers.hasUpload(id),
   })
+  signal.throwIfAborted()
   parts.states = states
   parts.syncer.shards?.pin(findStrayShards(hostObjects, states))
-  await parts.syncer.holdShards([])
+  await step(parts.syncer.holdShards([]))
   const ownership = new ClusterOwnership(parts.options.host, parts.leadership)
   const statusWriter = new StatusWriter({
     host: parts.host,
@@ -115,9 +121,9 @@ export async function startManager(parts: ManagerParts): Promise<void> {
     void parts.activator.deleteAbandoned(isGone, signal)
     return clearStaleEndpoints(startup, parts.services, namespace, signal, selects)
   }
-  await yieldToOthers()
+  await step(waitForPoll())
   warnAboutOrphans(startup, onHost)
-  await yieldToOthers()
+  await step(waitForPoll())
   parts.unsubscribe.push(
     serveOrphanRequests({
       host: parts.host,
@@ -153,7 +159,7 @@ export async function startManager(parts: ManagerParts): Promise<void> {
     log,
   })
   parts.backups = backups
-  await yieldToOthers()
+  await step(waitForPoll())
   let isReplaying = true
   const changes = informer.onEvent((event) => {
     statusWriter.observe(event.object)
@@ -181,7 +187,7 @@ export async function startManager(parts: ManagerParts): Promise<void> {
   const usage = { virtualClusters: informer, runtimes: parts.runtimes, statusWriter, syncer: parts.syncer }
   parts.unsubscribe.push(startUsageUpdates({ ...usage, clock: parts.options.clock, log }))
   parts.unsubscribe.push(startLoadSampling({ ...usage, clock: parts.options.clock, transfers: parts.transfers }))
-  await yieldToOthers()
+  await step(waitForPoll())
   await coordinator.activate(
     new ShardWorkload({
       virtualClusters: informer,

@@ -77,6 +77,7 @@ export class Engine {
   readonly #watch: HostWatch
   readonly #workers: Workers
   readonly #labeller: ShardLabeller | undefined
+  #isStopped = false
 
   constructor(options: EngineOptions, rules: HostRules, clock: Clock) {
     const { host: client } = options
@@ -180,9 +181,12 @@ export class Engine {
   /** Fills the host caches and starts the workers. @param resyncIntervalMs 0 disables periodic resyncs */
   async start(resyncIntervalMs: number): Promise<void> {
     await Promise.all([this.host.ready(), this.hostContext.ready()])
+    if (this.#isStopped) return
     await this.ranges.start().catch((error: unknown) => {
+      if (this.#isStopped) return
       this.#options.onError?.("cannot determine the host's Service CIDRs yet", { error: String(error) })
     })
+    if (this.#isStopped) return
     this.#watch.start()
     this.lifecycle.start()
     this.hostContext.start()
@@ -191,6 +195,7 @@ export class Engine {
   }
 
   async stop(): Promise<void> {
+    this.#isStopped = true
     this.resync.stop()
     this.#labeller?.stop()
     this.#watch.stop()
