@@ -106,12 +106,15 @@ const RULE = new Set([
 const RESOURCES = new Set(['group', 'resources', 'resourceNames'])
 
 /** Fields that a policy does not have, such as misspelt ones: `rules[0].namspaces`. */
-export function unknownIn(policy: AuditPolicy): readonly string[] {
+export function unknownIn(policy: unknown): readonly string[] {
+  const rules: unknown = isObject(policy) && policy['rules']
+  // Validation reports a policy of another shape.
+  if (!isObject(policy) || !Array.isArray(rules) || !rules.every(isRuleShape)) return []
   const others = (value: object, known: ReadonlySet<string>, at: string): string[] =>
     Object.keys(value).flatMap((name) => (known.has(name) ? [] : [`${at}${name}`]))
   return [
     ...others(policy, POLICY, ''),
-    ...policy.rules.flatMap((rule, i) => [
+    ...rules.flatMap((rule, i) => [
       ...others(rule, RULE, `rules[${i}].`),
       ...(rule.resources ?? []).flatMap((one, k) => others(one, RESOURCES, `rules[${i}].resources[${k}].`)),
     ]),

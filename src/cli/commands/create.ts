@@ -8,6 +8,7 @@ import { printStored, runClientDryRun, runServerDryRun } from '../dry-run.ts'
 import { checkWaiting } from '../../operations/dry-run/waiting.ts'
 import { exitCodes } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
+import { describeUnknownAuditFields } from '../../manager/api/audit-fields.ts'
 import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
 import { maySleep } from '../../manager/lifecycle/sleep-timing.ts'
 import { printRuleProblems } from '../../operations/rule-notes.ts'
@@ -164,6 +165,8 @@ export const command: Command = {
     const wait = input.options['no-wait'] !== true
     if (input.options['connect'] === true && (dryRun !== 'none' || !wait))
       printMessage(`warning: --connect has no effect with ${wait ? '--dry-run' : '--no-wait'}`)
+    const auditWarning = describeUnknownAuditFields(manifest.spec.audit?.policy)
+    if (auditWarning !== undefined) printMessage(`warning: ${auditWarning}`)
     const name = manifest.metadata.name!
     if (dryRun === 'client') {
       runClientDryRun(manifest, readString(input, 'output'))

@@ -1,25 +1,14 @@
-/** Reports the fields of an audit policy that have no effect. As in kube-apiserver, they do not make the policy invalid. */
-import { unknownIn } from '../../../apiserver/audit/policy.ts'
+/** Records an event when the unknown fields of an audit policy change. */
+import { describeUnknownAuditFields } from '../../api/audit-fields.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
 
-const MAX_NAMED_FIELDS = 5
-const MAX_FIELD_LENGTH = 100
-
-/** A rule with a misspelt selector matches every request, so a rule of the level None would turn auditing off. */
 export function reportUnknownAuditFields(
   context: ReconcileContext,
   { object, runtime }: Reconciliation,
   { access: { audit } }: ResolvedSettings,
 ): void {
-  const message = audit && describeUnknownFields(unknownIn(audit))
+  const message = describeUnknownAuditFields(audit)
   if (message !== undefined && message !== runtime.auditWarning)
     context.event(object, 'Warning', 'AuditFieldsIgnored', message)
   runtime.auditWarning = message
-}
-
-function describeUnknownFields(fields: readonly string[]): string | undefined {
-  if (fields.length === 0) return undefined
-  const named = fields.slice(0, MAX_NAMED_FIELDS).map((field) => field.slice(0, MAX_FIELD_LENGTH).toWellFormed())
-  const more = fields.length > named.length ? ` and ${fields.length - named.length} more` : ''
-  return `spec.audit.policy has unknown fields, so a rule may match more requests than intended; correct or remove ${named.join(', ')}${more}`
 }
