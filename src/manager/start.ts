@@ -48,12 +48,13 @@ export async function startManager(parts: ManagerParts): Promise<void> {
   const { engines, storage, store, place, host, log } = parts.options
   const { signal } = parts.stopping
   // A stop does not wait for the start, so nothing would stop what a later step starts.
-  const step = <T>(work: Promise<T>): Promise<T> => work.finally(() => signal.throwIfAborted())
+  const step = <T>(work: T | Promise<T>): Promise<T> => Promise.resolve(work).finally(() => signal.throwIfAborted())
   await step(retryTransient(() => installCrd(host, log, () => preparePolicy(parts.options))))
-  await parts.options.watchdog?.start(parts.leadership.leaseDurationMs)
-  const data = parts.options.installation ?? (await store.open(REGISTRY_KEYSPACE)).identity.seed
+  await step(parts.options.watchdog?.start(parts.leadership.leaseDurationMs))
+  const data = parts.options.installation ?? (await step(store.open(REGISTRY_KEYSPACE))).identity.seed
   // Other managers look for the Lease there, so a host has one manager unless each is given its own namespace.
-  const namespace = parts.options.namespace ?? (await retryTransient(() => getInstallationNamespace(host))) ?? 'default'
+  const namespace =
+    parts.options.namespace ?? (await step(retryTransient(() => getInstallationNamespace(host)))) ?? 'default'
   const coordinator = parts.coordinator
   const { version, isolation: { sandbox, gate } = {} } = parts.options
   const capabilities = {
@@ -62,22 +63,21 @@ export async function startManager(parts: ManagerParts): Promise<void> {
     namespaces: host.namespaces,
   }
   const candidate = { namespace, data, version, capabilities, ...(place !== undefined && { place }) }
-  signal.throwIfAborted()
   await step(coordinator.join(candidate, signal))
   claimDataFormat(coordinator.registry, log)
   await step(retryTransient(() => reconcilePolicy(parts.options)))
-  await parts.replication?.start(() => parts.enqueueAll(parts.dns.listOwners()))
-  signal.throwIfAborted()
-  await Promise.all([
-    parts.syncer.start(),
-    parts.classes.start(),
-    ...Object.values(engines).map((engine) => engine.open(parts.host)),
-  ])
-  signal.throwIfAborted()
+  await step(parts.replication?.start(() => parts.enqueueAll(parts.dns.listOwners())))
+  await step(
+    Promise.all([
+      parts.syncer.start(),
+      parts.classes.start(),
+      ...Object.values(engines).map((engine) => engine.open(parts.host)),
+    ]),
+  )
   const informer = watchVirtualClusters(parts.host)
   parts.informer = informer
   await step(Promise.all([informer.ready(), parts.services.ready(), parts.activator.slices.ready()]))
-  const hostObjects = await parts.syncer.listAllHostObjects()
+  const hostObjects = await step(parts.syncer.listAllHostObjects())
   const onHost = listClusters(hostObjects)
   const entries = coordinator.registry
   const uptime = new UptimeCounter(entries, parts.options.clock)
@@ -87,18 +87,19 @@ export async function startManager(parts: ManagerParts): Promise<void> {
       : undefined
   // This and several later steps each read all virtual clusters.
   await step(waitForPoll())
-  const states = await StateRegistry.open({
-    entries,
-    listStoredIds: () => storage.listStoredIds(),
-    virtualClusters: informer,
-    onHost,
-    hasHostObjects: (id) => parts.syncer.hasHostObjects(id),
-    hostId: await step(readHostId(host, namespace)),
-    namespaces: host.namespaces,
-    hasService: (owner) => parts.services.has(owner, 'api'),
-    arrived: (id) => parts.transfers.hasUpload(id),
-  })
-  signal.throwIfAborted()
+  const states = await step(
+    StateRegistry.open({
+      entries,
+      listStoredIds: () => storage.listStoredIds(),
+      virtualClusters: informer,
+      onHost,
+      hasHostObjects: (id) => parts.syncer.hasHostObjects(id),
+      hostId: await step(readHostId(host, namespace)),
+      namespaces: host.namespaces,
+      hasService: (owner) => parts.services.has(owner, 'api'),
+      arrived: (id) => parts.transfers.hasUpload(id),
+    }),
+  )
   parts.states = states
   parts.syncer.shards?.pin(findStrayShards(hostObjects, states))
   await step(parts.syncer.holdShards([]))
