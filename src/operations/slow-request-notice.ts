@@ -1,4 +1,4 @@
-/** A wire that prints a notice when the server is slow to respond. */
+/** A wire that prints a notice when the server is slow to respond, and another when it has responded. */
 import type { Call, Wire } from '../client/transport.ts'
 
 /** Milliseconds after which the notice is printed. */
@@ -8,7 +8,8 @@ export class SlowRequestWire implements Wire {
   readonly #wire: Wire
   readonly #print: (line: string) => void
   readonly #delayMs: number
-  #noticePrinted = false
+  /** One pair of notices covers all requests. */
+  #lastNotice: 'none' | 'waiting' | 'responded' = 'none'
 
   constructor(wire: Wire, print: (line: string) => void, delayMs = NOTICE_DELAY_MS) {
     this.#wire = wire
@@ -34,12 +35,17 @@ export class SlowRequestWire implements Wire {
 
   async #noticeIfSlow<T>(response: Promise<T>): Promise<T> {
     const timer = setTimeout(() => {
-      // One notice covers all requests.
-      if (!this.#noticePrinted) this.#print(`waiting for ${this.server} to respond …`)
-      this.#noticePrinted = true
+      if (this.#lastNotice !== 'none') return
+      this.#lastNotice = 'waiting'
+      this.#print(`waiting for ${this.server} to respond …`)
     }, this.#delayMs)
     try {
-      return await response
+      const result = await response
+      if (this.#lastNotice === 'waiting') {
+        this.#lastNotice = 'responded'
+        this.#print(`${this.server} has responded`)
+      }
+      return result
     } finally {
       clearTimeout(timer)
     }
