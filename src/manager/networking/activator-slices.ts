@@ -12,7 +12,7 @@ import { Semaphore } from '../../machinery/semaphore.ts'
 import { isReason } from '../../machinery/status.ts'
 import { ACTIVATOR_NAME } from '../api/sleep.ts'
 import { INSTALLATION_ANNOTATION } from '../api/virtual-cluster.ts'
-import { CLUSTER_ANNOTATION } from './host-services.ts'
+import { CLUSTER_ANNOTATION } from './host-service-identity.ts'
 import { buildEndpoint, type EndpointSlice } from './installation.ts'
 
 export const ACTIVATOR_SELECTOR = `${MANAGED_BY}=${ACTIVATOR_NAME}`

@@ -10,7 +10,6 @@
  * the virtual cluster, so pods, host clients and the certificate agree. `spec.expose` exposes it externally
  * (`exposure.ts`).
  */
-import { createHash } from 'node:crypto'
 import { isIP } from 'node:net'
 import { waitForPoll } from '../../client/batches.ts'
 import { systemClock, type Clock } from '../../client/clock.ts'
@@ -32,34 +31,25 @@ import {
 } from '../../syncer/host/control-plane-services.ts'
 import { INSTALLATION_ANNOTATION } from '../api/virtual-cluster.ts'
 import type { PublishedPorts } from './dns-ports.ts'
+import {
+  belongsTo,
+  buildMetadata,
+  describeTakenNames,
+  getOwnAddresses,
+  keyOf,
+  listServiceNames,
+  PORTS,
+  type ClusterIps,
+  type ServiceRole,
+} from './host-service-identity.ts'
 import { buildEndpoint, ZONE_ANNOTATION, ZONE_SETTINGS_ANNOTATION, type EndpointSlice } from './installation.ts'
-
-/** The server behind a Service. */
-export type ServiceRole = 'api' | 'dns'
-
-/** `namespace/name` of the VirtualCluster. */
-export const CLUSTER_ANNOTATION = 'tenantry.dev/cluster'
-
-interface Port {
-  readonly name: string
-  readonly protocol: 'TCP' | 'UDP'
-  readonly port: number
-}
-
-export const DNS_PORTS: readonly Port[] = [
-  { name: 'dns', protocol: 'UDP', port: 53 },
-  { name: 'dns-tcp', protocol: 'TCP', port: 53 },
-]
-
-const PORTS: Readonly<Record<ServiceRole, readonly Port[]>> = {
-  api: [{ name: 'https', protocol: 'TCP', port: 443 }],
-  dns: DNS_PORTS,
-}
 
 /** Pauses between attempts to get a deleted Service's cluster IPs again. An API server releases them after the deletion. */
 const RECLAIM_DELAYS_MS = [20, 50, 100, 200, 400, 800, 1600, 3200] as const
 
 const CLEAR_CONCURRENCY = 32
+/** An index of all EndpointSlices by port. */
+const PORT_INDEX = 'published-port'
 
 /** A zone that DNS pods may serve instead of this process. */
 export interface ReplicatedZone {
@@ -85,8 +75,7 @@ export interface ControlPlaneServicesOptions {
 export interface ControlPlaneService {
   /** The Service's name, in the VirtualCluster's namespace. */
   readonly name: string
-  /** The cluster IPs, primary first. */
-  readonly addresses: readonly [string, ...string[]]
+  readonly addresses: ClusterIps
   /** The Service's DNS names on the host. The first is `NAME.NAMESPACE.svc`. */
   readonly names: readonly string[]
   /** The Service object on the host. */
@@ -426,56 +415,6 @@ function listDnsPorts(slice: KubeObject): number[] {
     findOwner(slice) !== undefined
     ? [port]
     : []
-}
-
-function buildMetadata({ namespace, name }: Owner, role: ServiceRole, own: string): KubeObject['metadata'] {
-  return {
-    name: own,
-    namespace,
-    annotations: {
-      [CLUSTER_ANNOTATION]: keyOf({ namespace, name }),
-      'tenantry.dev/about': `${role === 'api' ? 'the API server' : 'DNS'} of the virtual cluster ${name}`,
-    },
-  }
-}
-
-/** An index of DNS EndpointSlices by port. */
-/** An index of all EndpointSlices by port. */
-const PORT_INDEX = 'published-port'
-const keyOf = ({ namespace, name }: Owner): string => `${namespace}/${name}`
-
-export const describeTakenNames = ({ namespace, name }: Pick<Owner, 'namespace' | 'name'>, role: ServiceRole): string =>
-  `the Services ${listServiceNames(name, role).join(' and ')} in namespace ${namespace} are not this virtual cluster's; rename one of them`
-
-/** Returns undefined if the virtual cluster cannot use the Service. */
-export function getOwnAddresses(
-  service: KubeObject,
-  owner: Pick<Owner, 'name'>,
-  role: ServiceRole,
-): ControlPlaneService['addresses'] | undefined {
-  return belongsTo(service, owner, role) ? clusterIps(service) : undefined
-}
-
-function belongsTo(service: KubeObject, { name }: Pick<Owner, 'name'>, role: ServiceRole): boolean {
-  return service.metadata.labels?.[CONTROL_PLANE_ROLE_LABEL] === role && findOwner(service)?.name === name
-}
-
-function clusterIps({
-  spec,
-}: KubeObject & { spec?: { clusterIP?: string; clusterIPs?: string[] } }):
-  | ControlPlaneService['addresses']
-  | undefined {
-  const [first = spec?.clusterIP ?? '', ...more] = spec?.clusterIPs ?? []
-  return isIP(first) === 0 ? undefined : [first, ...more]
-}
-
-/** Returns the candidate names: first the one derived from the cluster's name, as users expect, then a fallback. */
-export function listServiceNames(cluster: string, role: ServiceRole): readonly string[] {
-  // Service names are stricter than those of custom resources: no dots, a letter first.
-  const fits = /^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(cluster)
-  const hash = () => createHash('sha256').update(cluster).digest('hex').slice(0, 6)
-  const base = fits ? cluster : `vc-${cluster.replaceAll('.', '-')}-${hash()}`
-  return role === 'api' ? [base, `${base}-api`] : [`${base}-dns`, `${base}-names`]
 }
 
 /** Whether Kubernetes accepts the address in an EndpointSlice. */

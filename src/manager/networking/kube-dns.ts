@@ -8,7 +8,7 @@ import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { DNS_PORTS } from './host-services.ts'
+import { DNS_PORTS } from './host-service-identity.ts'
 
 /** Creates the Service or corrects its cluster IPs. A Service of this name that the tenant created stays unchanged. */
 export async function publishKubeDns(tenant: Client, clusterIPs: readonly string[]): Promise<void> {

@@ -1,5 +1,5 @@
 /** Gives each port to one virtual cluster in the registry, so that a cluster keeps its ports when it stops or moves. */
-import type { ServiceRole } from '../networking/host-services.ts'
+import type { ServiceRole } from '../networking/host-service-identity.ts'
 import type { RegistryEntries } from '../state/registry-entries.ts'
 
 /** The key ends with the port, and the value is `ROLE NAMESPACE/NAME`. */

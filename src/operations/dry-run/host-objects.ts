@@ -8,7 +8,11 @@ import { kubeconfigSecretName, type VirtualCluster } from '../../manager/api/vir
 import { explainUncheckedFork, FORK_POLICY_NAME, FORK_POLICY_PARTS } from '../../manager/escalation/fork-policy.ts'
 import { validateFork } from '../../manager/fork/checks.ts'
 import { describeMissingSource } from '../../manager/fork/source.ts'
-import { describeTakenNames, getOwnAddresses, listServiceNames } from '../../manager/networking/host-services.ts'
+import {
+  describeTakenNames,
+  getOwnAddresses,
+  listServiceNames,
+} from '../../manager/networking/host-service-identity.ts'
 import type { HostRanges } from '../../manager/networking/service-range.ts'
 import { checkSecretOwner } from '../../manager/runtime/kubeconfigs/secret.ts'
 import { listNodeRanges } from '../../syncer/host/addresses.ts'

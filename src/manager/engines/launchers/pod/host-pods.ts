@@ -12,7 +12,7 @@ import type { Pod } from '../../../../machinery/types/kinds.ts'
 import type { Owner } from '../../../../syncer/host/control-plane-services.ts'
 import type { StateId } from '../../../api/ids.ts'
 import type { PodChoice } from '../../engine.ts'
-import { CLUSTER_ANNOTATION } from '../../../networking/host-services.ts'
+import { CLUSTER_ANNOTATION } from '../../../networking/host-service-identity.ts'
 import { connectToPod, issueIdentity } from './identity.ts'
 import {
   buildPod,
