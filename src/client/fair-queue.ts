@@ -213,7 +213,8 @@ class DeficitQueue<K> implements FairQueue<K> {
     return this.#flows.get(name)?.pending ?? 0
   }
 
-  countDue(name: string): number {
+  countDue(name?: string): number {
+    if (name === undefined) return this.#waiting
     return this.#flows.get(name)?.due ?? 0
   }
 

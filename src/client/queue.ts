@@ -33,8 +33,8 @@ export interface FairQueue<K> {
   removeFlow(flow: string): void
   /** Returns the number of queued items of one flow, or of all flows. */
   length(flow?: string): number
-  /** Returns the number of a flow's queued items that are not delayed. */
-  countDue(flow: string): number
+  /** Returns the number of queued items that are not delayed, of one flow or of all flows. */
+  countDue(flow?: string): number
   /**
    * Returns the milliseconds until a flow has work: 0 while a key is due or being processed, and Infinity without keys.
    * @param counts selects the delayed keys that count. @default all

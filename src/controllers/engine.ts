@@ -140,6 +140,11 @@ export class ControllerEngine {
     return this.#queue.length(id)
   }
 
+  /** Counts the keys that wait for a worker. A delayed key, such as the next run of a CronJob, does not. */
+  countDue(): number {
+    return this.#queue.countDue()
+  }
+
   /** Stops all clusters and waits for in-flight work. */
   async close(): Promise<void> {
     for (const stop of this.#stops.values()) stop.abort()

@@ -96,6 +96,11 @@ export class Manager {
     return this.#parts.runtimes.list().filter((runtime) => runtime.awaitsDedicated).length
   }
 
+  /** Counts the virtual clusters that wait for a worker to reconcile them. */
+  countQueued(): number {
+    return this.#parts.queue.countDue()
+  }
+
   /** Reconciles a virtual cluster again. */
   enqueue(owner: Owner): void {
     this.#parts.enqueue(owner)

@@ -64,6 +64,11 @@ export function registerEngineMetrics(registry: Registry, countPending: () => nu
   return (to) => moves.add([to])
 }
 
+export function registerReconcileMetric(registry: Registry, countQueued: () => number): void {
+  const help = 'Virtual clusters that wait for a worker to reconcile them, as after a restart or a class change.'
+  registry.gauge({ name: 'tenantry_reconcile_queue_depth', help }, countQueued)
+}
+
 export function registerOrphanMetric(registry: Registry, countOrphans: () => number): void {
   const help = 'Stored states without a VirtualCluster; see `tenantry orphans`. Each replica counts all of them.'
   registry.gauge({ name: 'tenantry_orphaned_states', help }, countOrphans)

@@ -38,6 +38,7 @@ import {
   registerAdmissionMetrics,
   registerEngineMetrics,
   registerOrphanMetric,
+  registerReconcileMetric,
   syncerMetrics,
 } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
@@ -211,6 +212,7 @@ export function createManager({
   registerAdmissionMetrics(runtime.registry, () => manager)
   budgetMetrics(runtime.registry, () => budget)
   registerOrphanMetric(runtime.registry, () => manager.states?.listOrphans().length ?? 0)
+  registerReconcileMetric(runtime.registry, () => manager.countQueued())
   registerJobMetrics(runtime.registry)
   registerQuarantineMetrics(runtime.registry, () => manager.trials.blamed.values())
   registerBackupMetrics(runtime.registry, () => manager.backups?.listStates() ?? [])

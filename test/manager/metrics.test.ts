@@ -5,6 +5,7 @@ import { Pool } from 'undici'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
+import { ManagedHost } from '../support/managers.ts'
 
 test('the host exposes queue waits by tenant, and tenants see none of them', async () => {
   await using host = await createCluster()
@@ -95,4 +96,33 @@ test('upstream’s metric names are served to authorized users', async () => {
   ])
     assert.equal((await send(pool, missing)).code, 404, missing)
   await Promise.all([pool.destroy(), anonymous.destroy()])
+})
+
+const readGauge = ({ registry }, name) => Number(new RegExp(`^${name}\\S* (.*)$`, 'm').exec(registry.render())[1])
+
+test('tenantry_reconcile_queue_depth counts the virtual clusters that wait for a worker', async () => {
+  await using host = await ManagedHost.start()
+  await using running = await host.manager('data')
+  const read = () => readGauge(running.runtime, 'tenantry_reconcile_queue_depth')
+  const workers = 64
+  for (let i = 0; i < workers + 10; i++) running.manager.enqueue({ namespace: 'tenantry', name: `c-${i}` })
+  assert.equal(read(), 10)
+  await eventually('the queue is empty', () => read() === 0)
+})
+
+test('workqueue_depth counts the keys that wait for a worker, and no delayed key', async () => {
+  await using host = await ManagedHost.start()
+  await using running = await host.manager('data')
+  const { runtime } = running
+  let context
+  const createController = (own) => {
+    context = own
+    return { name: 'test', start() {}, async reconcile() {} }
+  }
+  runtime.engine.add({ id: 'test', client: host.client }, [createController])
+  context.enqueue('next-run', 3_600_000)
+  assert.equal(readGauge(runtime, 'workqueue_depth'), 0)
+  const workersPerCluster = 32
+  for (let i = 0; i < workersPerCluster + 10; i++) context.enqueue(`key-${i}`)
+  assert.equal(readGauge(runtime, 'workqueue_depth'), 10)
 })

@@ -7,12 +7,15 @@ const DURATION_BUCKETS = [
   1e-8, 1e-7, 1e-6, 9.999999999999999e-6, 9.999999999999999e-5, 1e-3, 1e-2, 1e-1, 1, 10,
 ] as const
 
-/** @param backlog returns the number of queued keys of all controllers */
-export function registerQueueMetrics(registry: Registry, backlog: () => number): EngineMetrics {
+export function registerQueueMetrics(registry: Registry, countDue: () => number): EngineMetrics {
   const shared = { labels: ['name'], stability: 'BETA' } as const
   const name = (rest: string): string => `workqueue_${rest}`
-  const depth = registry.gauge({ name: name('depth'), help: 'Number of queued keys of all controllers.', ...shared })
-  registry.onRender(() => depth.set(backlog(), ['controllers']))
+  const depth = registry.gauge({
+    name: name('depth'),
+    help: 'Number of keys of all controllers that wait for a worker.',
+    ...shared,
+  })
+  registry.onRender(() => depth.set(countDue(), ['controllers']))
   const adds = registry.counter({
     name: name('adds_total'),
     help: 'Total number of keys that were processed.',

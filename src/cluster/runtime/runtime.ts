@@ -75,7 +75,7 @@ export class Runtime {
     this.clock = options.clock ?? systemClock
     this.now = () => this.clock.now()
     this.random = options.random ?? Math.random
-    const metrics = registerQueueMetrics(this.registry, () => this.engine.backlog())
+    const metrics = registerQueueMetrics(this.registry, () => this.engine.countDue())
     const onTurn = (cluster: string): void => this.onTurn?.(cluster)
     this.engine = new ControllerEngine({ log: options.log, metrics, onTurn, clock: this.clock, random: this.random })
     this.maintenance = new MaintenanceScheduler(options.log)

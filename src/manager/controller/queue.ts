@@ -92,6 +92,10 @@ export class ReconcileQueue {
     this.#options.queue.addAfter(toFlow(owner), KEY, owner, delayMs)
   }
 
+  countDue(): number {
+    return this.#options.queue.countDue()
+  }
+
   settled(owner: Owner): Promise<void> {
     return this.#options.queue.settled(toFlow(owner))
   }
