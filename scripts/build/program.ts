@@ -84,5 +84,6 @@ export function programs(root: string, outdir = 'dist'): BuildOptions[] {
  */
 const UNDICI = `
 Object.assign(require('./dispatcher/dispatcher').prototype, require('./api'))
+exports.buildConnector = require('./core/connect')
 exports.Client = require('./dispatcher/client')
 exports.Pool = require('./dispatcher/pool')`

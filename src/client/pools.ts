@@ -1,6 +1,7 @@
 /** The connection pools of one credential for one server. */
+import type { Socket } from 'node:net'
 import { createSecureContext } from 'node:tls'
-import type { Dispatcher, Pool } from 'undici'
+import type { buildConnector, Dispatcher, Pool } from 'undici'
 import { KEY_GROUPS } from '../machinery/pki/key-exchange-groups.ts'
 import type { Connection } from './connection.ts'
 import type { Credential } from './credentials/credentials.ts'
@@ -27,6 +28,8 @@ export class Pools {
   readonly calls: Pool
   readonly #streams: Pool
   readonly #multiplex: boolean
+  /** A destroyed pool leaves these open, and they would keep the process alive until their timeout. */
+  readonly #connecting = new Set<Socket>()
   /** With multiplexing, settles when the first stream has its response. */
   #first: Promise<unknown> | undefined
 
@@ -51,9 +54,10 @@ export class Pools {
       ...(secureContext === undefined ? {} : { secureContext }),
       ...(connection.tlsServerName === undefined ? {} : { servername: connection.tlsServerName }),
     }
-    const common = { allowH2: false, connect, headersTimeout: timeout, keepAliveTimeout: KEEP_ALIVE_MS }
+    const common = { allowH2: false, headersTimeout: timeout, keepAliveTimeout: KEEP_ALIVE_MS }
     this.calls = new (undici().Pool)(origin, {
       ...common,
+      connect: this.#createConnector({ ...connect, allowH2: false }),
       connections,
       bodyTimeout: timeout,
       maxResponseSize: options.maxResponseBytes ?? MAX_RESPONSE_BYTES,
@@ -61,7 +65,25 @@ export class Pools {
     this.#multiplex = multiplex
     // No pings are needed: multiplexing is for local servers, where no proxy drops idle connections.
     const shared = multiplex && { allowH2: true, h2Options: { pingInterval: 0 } }
-    this.#streams = new (undici().Pool)(origin, { ...common, ...shared, bodyTimeout: 0 })
+    this.#streams = new (undici().Pool)(origin, {
+      ...common,
+      ...shared,
+      connect: this.#createConnector({ ...connect, allowH2: multiplex }),
+      bodyTimeout: 0,
+    })
+  }
+
+  /** The option `signal` would be simpler, but Node keeps its listener after a socket has closed. */
+  #createConnector(options: buildConnector.BuildOptions): buildConnector.connector {
+    // The types of undici omit the result.
+    const connect = undici().buildConnector(options) as (...all: Parameters<buildConnector.connector>) => Socket
+    return (target, callback) => {
+      const socket = connect(target, (...result) => {
+        this.#connecting.delete(socket)
+        callback(...result)
+      })
+      this.#connecting.add(socket)
+    }
   }
 
   /** Opens a streaming request. */
@@ -81,5 +103,6 @@ export class Pools {
   /** Closes the pools immediately. */
   async destroy(): Promise<void> {
     await Promise.all([this.calls.destroy(), this.#streams.destroy()])
+    for (const socket of this.#connecting) socket.destroy(new Error('the client is closed'))
   }
 }

@@ -6,7 +6,7 @@ import { ownFile } from '../machinery/own-file.ts'
 
 const load = createRequire(import.meta.url)
 /** The parts that the published bundle includes: see scripts/build/program.ts. */
-type Used = Pick<typeof Undici, 'Client' | 'Pool'>
+type Used = Pick<typeof Undici, 'Client' | 'Pool' | 'buildConnector'>
 
 let loaded: Used | undefined
 
