@@ -20,6 +20,7 @@ import {
   registerAdmissionMetrics,
   registerEngineMetrics,
   registerOrphanMetric,
+  registerReconcileMetric,
   syncerMetrics,
 } from '../../src/manager/metrics.ts'
 import { registerJobMetrics } from '../../src/cluster/jobs/limits.ts'
@@ -52,6 +53,7 @@ export function ofProcess(): readonly Metric[] {
   const registry = new Recorder()
   syncerMetrics(registry)
   registerOrphanMetric(registry, () => 0)
+  registerReconcileMetric(registry, () => 0)
   registerEngineMetrics(registry, () => 0)
   registerAdmissionMetrics(registry, () => assert.fail('only names are read'))
   budgetMetrics(registry, () => assert.fail('only names are read'))
