@@ -8,6 +8,7 @@ import { parseJson } from '../machinery/codec/json.ts'
  * it.
  */
 const BROKEN_CONNECTION_CODES = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'])
+const TIMEOUT_CODES = new Set(['UND_ERR_CONNECT_TIMEOUT', 'UND_ERR_HEADERS_TIMEOUT', 'UND_ERR_BODY_TIMEOUT'])
 
 /** Explanations for error codes whose own message does not name the cause. */
 const CODE_EXPLANATIONS: Readonly<Record<string, string>> = {
@@ -30,6 +31,10 @@ export class ConnectionError extends Error {
     super(`${server} does not answer: ${why}`, { cause })
     this.name = 'ConnectionError'
     this.code = known
+  }
+
+  get isTimeout(): boolean {
+    return TIMEOUT_CODES.has(this.code)
   }
 
   /** Whether an established connection broke. */

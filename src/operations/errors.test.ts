@@ -19,6 +19,12 @@ test('toCliError reports a server that accepts connections but never responds', 
   assert.equal(toCliError(silent).message, 'https://x does not answer: it accepted the connection but sent no response')
 })
 
+test('toCliError suggests another attempt after a timeout, and another host after a refused connection', () => {
+  const getHint = (code) => toCliError(new ConnectionError('https://x', { code })).hint
+  assert.match(getHint('UND_ERR_CONNECT_TIMEOUT'), /try again/)
+  assert.match(getHint('ECONNREFUSED'), /tenantry up/)
+})
+
 test('toCliError takes only a 404 for a resource of Tenantry for a missing installation', () => {
   const describe = (path) => toCliError(toStatusError(404, '', undefined, path)).message
   assert.match(describe('/apis/tenantry.dev/v1alpha1/virtualclusters'), /^Tenantry is not installed/)

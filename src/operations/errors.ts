@@ -65,7 +65,9 @@ export function toCliError(error: unknown, action?: string): CliError {
     return new CliError(
       why(error.message),
       exitCodes.unreachable,
-      'Start a host with "tenantry up", or name another with --kubeconfig FILE.',
+      error instanceof ConnectionError && error.isTimeout
+        ? 'The server may be overloaded, or the network may drop its traffic. Check both, and try again.'
+        : 'Start a host with "tenantry up", or name another with --kubeconfig FILE.',
     )
   if (error instanceof NotAHostError)
     return new CliError(

@@ -312,7 +312,7 @@ export class Membership implements Leadership {
       if (entry !== undefined && !(await this.#lease.evict(id, entry)) && !hasEnded) continue
       await this.#table.evict(id, hasEnded ? undefined : beat)
       log.warn(
-        `the replica ${name} ${hasEnded ? 'has ended' : 'is not responding'}; the others take over its virtual clusters`,
+        `the replica ${name} ${hasEnded ? 'has ended' : 'is not responding'}; the running replicas take over its virtual clusters`,
       )
       await this.sync()
     }

@@ -102,7 +102,10 @@ export class InstallationMonitor {
       const { seed: installation } = (await options.store.describe(REGISTRY_KEYSPACE))!
       this.#restored.set((await advanceStoreMark({ ...options, installation }, options.clock.now())) / 1000)
     } catch (error) {
-      options.log.warn('cannot check whether the store was restored', { error: String(error) })
+      options.log.warn(
+        'cannot update the mark on the host that detects a restored store; check the host and the store if this repeats',
+        { error: String(error) },
+      )
     }
   }
 }
