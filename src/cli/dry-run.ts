@@ -1,5 +1,6 @@
 /** `create --dry-run`: builds and checks a VirtualCluster without storing it. */
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import { printAuditWarning } from '../operations/audit-notes.ts'
 import { warnIfExposed } from '../operations/init-secret-content.ts'
 import { validateOnHost } from '../operations/new-cluster.ts'
 import { print, printMessage } from './output.ts'
@@ -11,6 +12,7 @@ export function runClientDryRun(object: VirtualCluster, format: string | undefin
   const unknown = findUnknownFields(object.spec)
   if (unknown.length > 0) throw createUnknownFieldsError(object.metadata.name!, unknown)
   printManifest(object, format)
+  printAuditWarning({ notify: printMessage }, object)
   warnIfExposed(object, 'This applies to the printed object; without --dry-run, they go into a Secret.', printMessage)
   printMessage('dry run: nothing was created; use --dry-run=server to have the host validate the values')
 }

@@ -16,6 +16,7 @@ import { explainUnusableClass, findClassProblem } from '../manager/controller/cl
 import { InitError } from '../manager/init/content.ts'
 import { ASSUMED_ISOLATION, predictSpecProblem, type HostFacts } from '../manager/runtime/settings/field-checks.ts'
 import { isAllowed } from './access.ts'
+import { printAuditWarning } from './audit-notes.ts'
 import {
   checkForkPolicy,
   checkKubeconfigSecret,
@@ -59,6 +60,7 @@ export async function checkPrediction(host: Host, object: VirtualCluster, change
   const spec = await attempt('the class', () => predictWithClass(client, object))
   const isComplete = spec !== undefined || (object.spec.className ?? '') === ''
   const effective = { ...object, spec: spec ?? (isComplete ? object.spec : independent) }
+  printAuditWarning(host, object, effective.spec)
   const facts = await readFacts(client, effective, attempt)
   checkSpec(object, effective.spec, isComplete ? facts : { ...facts, capabilities: undefined })
   if (facts.capabilities === undefined) {

@@ -87,6 +87,8 @@ export function checkedAuditPolicy(value: unknown): AuditPolicy {
     throw new AuditPolicyError('failed decoding: rules and their lists must be lists of strings')
   const message = describeFileErrors(findPolicyProblems(rules, omitStages))
   if (message !== undefined) throw new AuditPolicyError(message)
+  if (value['rules'] === undefined)
+    throw new AuditPolicyError('loaded illegal policy with 0 rules; add the field "rules", or correct its spelling')
   if (rules.length === 0) throw new AuditPolicyError('loaded illegal policy with 0 rules')
   return value as unknown as AuditPolicy
 }
@@ -107,7 +109,7 @@ const RESOURCES = new Set(['group', 'resources', 'resourceNames'])
 
 /** Fields that a policy does not have, such as misspelt ones: `rules[0].namspaces`. */
 export function unknownIn(policy: unknown): readonly string[] {
-  const rules: unknown = isObject(policy) && policy['rules']
+  const rules: unknown = isObject(policy) && (policy['rules'] ?? [])
   // Validation reports a policy of another shape.
   if (!isObject(policy) || !Array.isArray(rules) || !rules.every(isRuleShape)) return []
   const others = (value: object, known: ReadonlySet<string>, at: string): string[] =>

@@ -8,7 +8,7 @@ import { printStored, runClientDryRun, runServerDryRun } from '../dry-run.ts'
 import { checkWaiting } from '../../operations/dry-run/waiting.ts'
 import { exitCodes } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
-import { describeUnknownAuditFields } from '../../manager/api/audit-fields.ts'
+import { printAuditWarning } from '../../operations/audit-notes.ts'
 import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
 import { maySleep } from '../../manager/lifecycle/sleep-timing.ts'
 import { printRuleProblems } from '../../operations/rule-notes.ts'
@@ -165,8 +165,6 @@ export const command: Command = {
     const wait = input.options['no-wait'] !== true
     if (input.options['connect'] === true && (dryRun !== 'none' || !wait))
       printMessage(`warning: --connect has no effect with ${wait ? '--dry-run' : '--no-wait'}`)
-    const auditWarning = describeUnknownAuditFields(manifest.spec.audit?.policy)
-    if (auditWarning !== undefined) printMessage(`warning: ${auditWarning}`)
     const name = manifest.metadata.name!
     if (dryRun === 'client') {
       runClientDryRun(manifest, readString(input, 'output'))
@@ -200,6 +198,7 @@ export const command: Command = {
     const elapsed = (): string => `(${Math.round(performance.now() - started)} ms)`
     printMessage(`virtual cluster "${name}" ${outcome} ${elapsed()}`)
     if (!wait) {
+      printAuditWarning(host, upgrade?.object ?? object)
       await printUnfinished(host, object, readString(input, 'output'))
       return exitCodes.ok
     }
@@ -211,6 +210,7 @@ export const command: Command = {
       printMessage(`warning: virtual cluster "${name}" continues with the data of an earlier one of this name`)
     printExpiryNotice(host, running)
     printRuleProblems(host, running)
+    printAuditWarning(host, running)
     const { wakeOnTraffic, wakeSchedule } = running.spec.sleep ?? {}
     if ((wakeOnTraffic === true || Boolean(wakeSchedule)) && !maySleep(getEffectiveSpec(running).sleep))
       printMessage(`warning: virtual cluster "${name}" never sleeps; add --sleep-after or --sleep-schedule`)

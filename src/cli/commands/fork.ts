@@ -8,6 +8,7 @@ import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
 import { hostOptions, outputOption, readSeconds, readString, type Command, type Input } from '../command.ts'
 import { exitCodes, toCliError } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
+import { printAuditWarning } from '../../operations/audit-notes.ts'
 import { printRuleProblems } from '../../operations/rule-notes.ts'
 import { describeFork } from '../../operations/fork-notes.ts'
 import { acceptVersionOption } from '../flags/kubernetes.ts'
@@ -65,6 +66,7 @@ export const command: Command = {
     })
     if (input.options['no-wait'] === true) {
       printMessage(`virtual cluster "${name}" created as a fork of "${sourceWord}"`)
+      printAuditWarning(host, object)
       await printUnfinished(host, object, readString(input, 'output'))
       return exitCodes.ok
     }
@@ -79,6 +81,7 @@ export const command: Command = {
     for (const line of await describeFork(host, fork, source)) printMessage(line)
     printExpiryNotice(host, fork)
     printRuleProblems(host, fork)
+    printAuditWarning(host, fork)
     print(readString(input, 'output'), summarizeCluster(fork), () => `${name}\n`)
     const next =
       phase === 'Paused' ? host.again(`resume ${name}`) : `${host.again(`connect ${name}`)} -- kubectl get pods -A`

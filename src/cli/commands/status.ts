@@ -2,7 +2,7 @@ import { resources } from '../../client/resources.ts'
 import type { Client } from '../../client/contract.ts'
 import { getShownEngine, getShownVersion } from '../../manager/api/engine-name.ts'
 import { describeServer } from '../../manager/api/kubernetes.ts'
-import { describeUnknownAuditFields } from '../../manager/api/audit-fields.ts'
+import { printAuditWarning } from '../../operations/audit-notes.ts'
 import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
 import { STATE_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { labels } from '../../syncer/identity.ts'
@@ -79,8 +79,7 @@ export const command: Command = {
       )
       const warning = (await checkManagerLease(host.client)) ?? (await checkStatus(host.client, object))
       if (warning !== undefined) printMessage(warning)
-      const auditWarning = describeUnknownAuditFields(getEffectiveSpec(object).audit?.policy)
-      if (auditWarning !== undefined) printMessage(`warning: ${auditWarning}`)
+      printAuditWarning(host, object)
       return 0
     } catch (error) {
       throw toCliError(error, `cannot show virtual cluster "${name}"`)

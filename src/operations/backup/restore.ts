@@ -11,6 +11,7 @@ import { ACCEPT_VERSION_ANNOTATION } from '../../manager/api/kubernetes.ts'
 import { findUnappliedVersion, hasVersionFailed } from '../../manager/api/readiness.ts'
 import { STATE_ANNOTATION, TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
+import { printAuditWarning } from '../audit-notes.ts'
 import { printExpiryNotice } from '../expiry.ts'
 import { recreateOnHost } from '../new-cluster.ts'
 import { formatCount } from '../plural.ts'
@@ -155,6 +156,7 @@ export async function restoreBackup(
     host.notify(`warning: ${key} was not restored, because it exceeds the limit on the size or nesting of an object`)
   await printInitNotes(host, now, target.created)
   printExpiryNotice(host, now)
+  printAuditWarning(host, now)
   if (target.created && !copy)
     host.notify(
       `note: the kubeconfigs from the time of the backup are valid, even if they were revoked since; to revoke them, run "${host.again(`rotate-credentials ${namespace}/${name}`)}"`,
