@@ -64,12 +64,15 @@ test('a stored pod names its API server, and a stored PodTemplate the mirror and
 
 /** Starts the own API server and controllers, and asserts that they serve every object and start no rollout. */
 async function assertServed(items, options): Promise<void> {
+  const { clusterIP, ports } = items.find(({ key }) => key === 'core/services/default/kubernetes').object.spec
   await using cluster = await startCluster({
     id: 'test',
     name: 'shop',
     logs: () => undefined,
     lazyControllers: virtualControllers,
-    serviceIp: items.find(({ key }) => key === 'core/services/default/kubernetes').object.spec.clusterIP,
+    serviceIp: clusterIP,
+    // Another process may listen on the stored port, and the cluster would then update its Service.
+    advertisePort: ports[0].targetPort,
     ...options,
   })
   const { client } = cluster
