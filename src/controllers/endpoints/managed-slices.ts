@@ -5,7 +5,7 @@ import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { ControllerContext } from '../contract.ts'
 import { Expectations } from '../expectations.ts'
-import { label, splitKey } from '../meta.ts'
+import { controllerOf, label, splitKey } from '../meta.ts'
 import { createUnlessTerminating } from '../service-account.ts'
 import { MANAGED_BY, SERVICE_NAME } from './slices.ts'
 
@@ -54,7 +54,8 @@ export class ManagedSlices<T extends KubeObject> {
   }
 
   /** One failed create does not block the others. */
-  async write(key: string, changes: Changes<T>): Promise<void> {
+  async write(key: string, planned: Changes<T>): Promise<void> {
+    const changes = reuseSlices(planned)
     const { client } = this.#context
     const { namespace } = splitKey(key)
     this.#expectations.expectCreations(key, changes.create.length)
@@ -85,3 +86,27 @@ export class ManagedSlices<T extends KubeObject> {
     return service === undefined ? undefined : [`${slice.metadata.namespace!}/${service}`]
   }
 }
+
+/** Turns a create and a delete into one update, as kube-controller-manager does, so that no client sees both slices. */
+function reuseSlices<T extends KubeObject>(planned: Changes<T>): Changes<T> {
+  const create: T[] = []
+  const update = [...planned.update]
+  const unwanted = new Set(planned.delete)
+  for (const slice of planned.create) {
+    const old = unwanted.values().find((one) => isReusable(one, slice))
+    if (old === undefined) {
+      create.push(slice)
+      continue
+    }
+    unwanted.delete(old)
+    const { annotations: _, ...kept } = old.metadata
+    update.push({ ...slice, metadata: { ...kept, ...slice.metadata } })
+  }
+  return { create, update, delete: [...unwanted] }
+}
+
+/** The address type is immutable, and the garbage collector deletes the slices of an earlier owner. */
+const isReusable = (old: KubeObject, wanted: KubeObject): boolean =>
+  old['addressType'] === wanted['addressType'] &&
+  controllerOf(old)?.uid === controllerOf(wanted)?.uid &&
+  old.metadata.deletionTimestamp === undefined

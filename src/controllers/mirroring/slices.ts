@@ -61,7 +61,7 @@ export function mirrorChanges(endpoints: Endpoints | undefined, existing: readon
   return changes
 }
 
-/** The immutable part of a slice, which also distinguishes the slices of one object. */
+/** The address type and the ports distinguish the slices of one object. */
 function keyOf({ addressType, ports }: MirrorSlice): string {
   const keys = (ports ?? []).map((one) => JSON.stringify([one.name ?? '', one.port, one.protocol, one.appProtocol]))
   return `${addressType} ${keys.toSorted().join()}`
