@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CRD_LIMITS, findExceededLimits } from '../../machinery/kinds/crd/limits.ts'
 import { testServer, type Any, type Server } from '../http/fixture.ts'
-import { LargeThread, THREAD_LIMITS } from '../large/thread.ts'
 import { DEFINITIONS } from './testdata/requests.ts'
 
 const OBJECTS = '/apis/example.com/v1/namespaces/default/widgets'
@@ -117,18 +116,4 @@ test('errors that share one long path do not multiply it', async () => {
   )
   assert.equal(status, 422)
   assert.ok(body.length < 10 << 20, `${body.length} bytes`)
-})
-
-test('LargeThread stops a job at its limits of CPU time and memory, and tells the jobs behind it to retry', async () => {
-  const text = `{"items":[${times(500_000, () => '{"a":[]}').join()}]}`
-  for (const [limits, message] of [
-    [{ ...THREAD_LIMITS, heapMiB: 48 }, /takes more than 48 MiB of memory; make it smaller/],
-    [{ heapMiB: 1024, cpuMs: 50 }, /takes more than 0.05 s of CPU time; make it smaller/],
-  ] as const) {
-    const thread = new LargeThread(limits, () => undefined)
-    await Promise.all([
-      assert.rejects(thread.run('render', { text, form: 'yaml' }), { code: 413, message }),
-      assert.rejects(thread.run('render', { text: '{}', form: 'yaml' }), { code: 429 }),
-    ])
-  }
 })

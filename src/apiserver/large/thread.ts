@@ -16,8 +16,11 @@ export interface ThreadLimits {
 /** The heap holds several copies of the largest object, and is most of what one request can add to the process. */
 export const THREAD_LIMITS: ThreadLimits = { heapMiB: 64, cpuMs: 20_000 }
 const YOUNG_HEAP_MIB = 6
-/** The CPU time is read this many times within its limit. */
-const CPU_CHECKS = 20
+const CHECK_INTERVAL_MS = 100
+/** Above this share of its limit, V8 collects the heap so often that a job takes up to 30 times as long. */
+const FULL_HEAP_SHARE = 0.85
+/** Garbage fills the heap too, but not for this many checks in a row. */
+const FULL_HEAP_CHECKS = 3
 
 /** The job was not the cause of its thread's end, and can run again. */
 class ThreadRestartError extends StatusError {
@@ -33,9 +36,10 @@ export class LargeThread {
   readonly #onEnd: () => void
   #last = 0
   /** Runs only while a job does. */
-  #cpuTimer: NodeJS.Timeout | undefined
+  #checkTimer: NodeJS.Timeout | undefined
   /** The oldest job, and the thread's CPU time when that job was first seen as the oldest. */
   #oldest: { readonly id: number; readonly cpuMs: number } | undefined
+  #fullHeapChecks = 0
 
   /** @param onEnd called when the thread accepts no more jobs */
   constructor(limits: ThreadLimits, onEnd: () => void) {
@@ -61,7 +65,12 @@ export class LargeThread {
     const id = ++this.#last
     this.#owed.set(id, owed)
     this.#worker.ref()
-    this.#cpuTimer ??= setInterval(() => void this.#checkCpu(), this.#limits.cpuMs / CPU_CHECKS)
+    this.#checkTimer ??= setInterval(() => {
+      void this.#checkCpu()
+      void this.#checkHeap()
+    }, CHECK_INTERVAL_MS)
+    // Most jobs end before the timer fires.
+    void this.#checkHeap()
     this.#worker.postMessage({ id, job, input } satisfies Request)
     return owed.promise
   }
@@ -76,8 +85,8 @@ export class LargeThread {
 
   #idle(): void {
     this.#worker.unref()
-    clearInterval(this.#cpuTimer)
-    this.#cpuTimer = undefined
+    clearInterval(this.#checkTimer)
+    this.#checkTimer = undefined
   }
 
   async #checkCpu(): Promise<void> {
@@ -88,6 +97,17 @@ export class LargeThread {
     const cpuMs = (usage.user + usage.system) / 1000
     if (this.#oldest?.id !== id) this.#oldest = { id, cpuMs }
     else if (cpuMs - this.#oldest.cpuMs > this.#limits.cpuMs) this.#stop(`${this.#limits.cpuMs / 1000} s of CPU time`)
+  }
+
+  /** Replaces a thread whose heap stays full, so that what one tenant has left in the caches does not slow the others. */
+  async #checkHeap(): Promise<void> {
+    // The first job would find no more room in a new thread.
+    if (this.#owed.has(1)) return
+    const heap = await this.#worker.getHeapStatistics().catch(() => undefined)
+    if (heap === undefined) return
+    const isFull = heap.used_heap_size > FULL_HEAP_SHARE * this.#limits.heapMiB * 2 ** 20
+    this.#fullHeapChecks = isFull ? this.#fullHeapChecks + 1 : 0
+    if (this.#fullHeapChecks === FULL_HEAP_CHECKS) this.#restart()
   }
 
   /** The caches of earlier jobs share the heap, so only the first job of a thread is known to be the cause. */
@@ -102,6 +122,10 @@ export class LargeThread {
     oldest?.reject(
       errors.requestEntityTooLarge(`processing the object takes more than ${limit}; make it smaller or simpler`),
     )
+    this.#restart()
+  }
+
+  #restart(): void {
     this.#end(new ThreadRestartError())
     void this.#worker.terminate()
   }
