@@ -45,3 +45,10 @@ test('ManagedSlices reuses no slice that has another address type or owner, or i
       ['delete', 'web-1'],
     ])
 })
+
+test('ManagedSlices examines an unwanted slice once, however many slices it creates', async () => {
+  let reads = 0
+  const unwanted = Object.defineProperty({ ...placeholder }, 'addressType', { get: () => (reads++, 'IPv6') })
+  await recordWrites([filled, filled, filled], unwanted)
+  assert.equal(reads, 1)
+})

@@ -92,8 +92,10 @@ function reuseSlices<T extends KubeObject>(planned: Changes<T>): Changes<T> {
   const create: T[] = []
   const update = [...planned.update]
   const unwanted = new Set(planned.delete)
+  const live = planned.delete.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+  const reusable = Map.groupBy(live, getReuseKey)
   for (const slice of planned.create) {
-    const old = unwanted.values().find((one) => isReusable(one, slice))
+    const old = reusable.get(getReuseKey(slice))?.pop()
     if (old === undefined) {
       create.push(slice)
       continue
@@ -106,7 +108,4 @@ function reuseSlices<T extends KubeObject>(planned: Changes<T>): Changes<T> {
 }
 
 /** The address type is immutable, and the garbage collector deletes the slices of an earlier owner. */
-const isReusable = (old: KubeObject, wanted: KubeObject): boolean =>
-  old['addressType'] === wanted['addressType'] &&
-  controllerOf(old)?.uid === controllerOf(wanted)?.uid &&
-  old.metadata.deletionTimestamp === undefined
+const getReuseKey = (slice: KubeObject): string => JSON.stringify([slice['addressType'], controllerOf(slice)?.uid])
