@@ -9,8 +9,6 @@ export function printAuditWarning(
   object: VirtualCluster,
   effective: VirtualClusterSpec = getEffectiveSpec(object),
 ): void {
-  const isInherited = object.spec.audit?.policy === undefined
-  const path = isInherited ? "spec.defaults.audit.policy of the virtual cluster's class" : undefined
-  const warning = describeUnknownAuditFields(effective.audit?.policy, path)
+  const warning = describeUnknownAuditFields(effective.audit?.policy, object.spec.audit?.policy === undefined)
   if (warning !== undefined) host.notify(`warning: ${warning}`)
 }

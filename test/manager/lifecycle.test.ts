@@ -234,14 +234,24 @@ test('a spec with very many validation errors fails with a short message, and th
   assert.match(stderr, /would fail: spec\.audit\.policy.{0,8000} characters omitted/)
 })
 
-test('an unknown field of an audit policy is reported as an event', async () => {
-  await create('misspelt', { audit: { policy: { rules: [{ level: 'None', usres: ['a'] }, { level: 'Metadata' }] } } })
-  const fieldSelector = 'involvedObject.name=misspelt,reason=AuditFieldsIgnored'
-  const event = await eventually(
-    'it has the event',
-    async () => (await host.client.list(resources.events, { ...at, fieldSelector })).items[0],
-  )
-  assert.match(event.message, /^spec\.audit\.policy has unknown fields.* rules\[0\]\.usres$/)
+test('an unknown field of an audit policy is reported as an event that names the spec or the class', async () => {
+  const audit = { policy: { rules: [{ level: 'None', usres: ['a'] }, { level: 'Metadata' }] } }
+  await host.client.create(resources.virtualclusterclasses, {
+    metadata: { name: 'misspelt' },
+    spec: { defaults: { audit } },
+  })
+  for (const [name, spec, message] of [
+    ['misspelt', { audit }, /^spec\.audit\.policy has unknown fields.* rules\[0\]\.usres$/],
+    ['inheriting', { className: 'misspelt' }, /^spec\.defaults\.audit\.policy of the virtual cluster's class has/],
+  ] as const) {
+    await create(name, spec)
+    const fieldSelector = `involvedObject.name=${name},reason=AuditFieldsIgnored`
+    const event = await eventually(
+      'it has the event',
+      async () => (await host.client.list(resources.events, { ...at, fieldSelector })).items[0],
+    )
+    assert.match(event.message, message)
+  }
 })
 
 /** Returns the function that allows them again. */
