@@ -107,6 +107,24 @@ for (const placement of ['namespaces', 'single'] as const) {
       await waitForEndpoints('old', '')
     })
 
+    test('a Service that loses its selector keeps no address of a former pod on the host', async () => {
+      const patch = (resource, body) => tenant.client.patch(resource, 'moved', { type: 'merge', body }, at)
+      const select = (selector) => patch(resources.services, { spec: { selector } })
+      await tenant.client.create(resources.services, service('moved'), at)
+      // The second round shows that the Service selects pods again.
+      for (const none of [null, { app: null }]) {
+        const address = await podAddress(tenant, 'moved')
+        await patch(resources.pods, { metadata: { labels: { app: 'moved' } } })
+        await select({ app: 'moved' })
+        await waitForEndpoints('moved', address)
+        await select(none)
+        await tenant.client.delete(resources.pods, 'moved', { ...at, gracePeriodSeconds: 0 })
+        await waitForEndpoints('moved', '')
+      }
+      await tenant.client.create(resources.endpointslices, slice('moved-1', 'moved', OUTSIDE), at)
+      await waitForEndpoints('moved', OUTSIDE)
+    })
+
     test('an endpoint may name the tenant’s own pod while it exists, and never another tenant’s pod', async () => {
       const mine = await podAddress(tenant, 'mine')
       const foreignAddress = await podAddress(other, 'theirs')

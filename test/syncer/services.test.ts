@@ -182,6 +182,14 @@ for (const engine of ['packed', 'dedicated'] as const) {
         "the host Service's type is restored",
         async () => (await onHost('plain'))!['spec'].type === 'ClusterIP',
       )
+      // Without a selector, the host would keep the endpoints that it has found before the rollback.
+      await create(service('manual', { selector: undefined }))
+      assert.match(
+        await getRejection(patch('manual', { type: 'LoadBalancer', selector: { a: 'b' } })),
+        /exceeded quota/,
+      )
+      await eventually('the update is rolled back', async () => (await onHost('manual')).spec.type === 'ClusterIP')
+      assert.deepEqual((await onHost('manual')).spec.selector, { 'tenantry.dev/cluster-uid': 'none' })
       await tenant.client.delete(quotas, 'few', at)
     })
 

@@ -57,6 +57,7 @@ test('computeCoverage names each Service that it cannot cover, with the cause', 
     [{ clusterIP: 'None' }, /is headless/],
     [{ type: 'ExternalName' }, /type ExternalName/],
     [{ selector: undefined }, /no spec.selector/],
+    [{ selector: { 'tenantry.dev/cluster-uid': 'none' } }, /no spec.selector/],
     [{ ipFamilies: ['IPv6'] }, /cannot reach the manager/],
     [{ ports: [{ port: 80, protocol: 'UDP' }] }, /port 80\/UDP: only TCP/],
   ] as const) {

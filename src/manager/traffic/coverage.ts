@@ -3,6 +3,7 @@ import { getNamespacedName, type KubeObject } from '../../machinery/object.ts'
 import type { Service, ServicePort } from '../../machinery/types/generated/kinds.ts'
 import { identityOf } from '../../syncer/identity.ts'
 import { listIngressBackends } from '../../syncer/resources/ingress.ts'
+import { selectsPods } from '../../syncer/resources/service/selector.ts'
 import { MAX_TRAFFIC_PORTS } from '../ports/claims.ts'
 import type { Coverage, CoveredService } from './contract.ts'
 
@@ -95,7 +96,7 @@ export function computeCoverage({ services, ingresses, routes }: HostObjects, ad
 function findObstacle({ spec }: Service, addresses: readonly string[]): string | undefined {
   if (spec.type === 'ExternalName') return 'it has the type ExternalName; name the Service of the pods as the backend'
   if (spec.clusterIP === 'None') return 'it is headless; use a Service with a cluster IP'
-  if (spec.selector === undefined) return 'it has no spec.selector; select the pods by label'
+  if (!selectsPods(spec)) return 'it has no spec.selector; select the pods by label'
   return addresses.length === 0
     ? 'pods cannot reach the manager in an IP family of the Service; install the manager on a host with real nodes, or check its --address'
     : undefined

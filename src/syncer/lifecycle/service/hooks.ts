@@ -22,7 +22,7 @@ export function createServiceHooks(
     // A new selector waits until legacy pods have the labels that it selects by.
     async beforePatch({ session, object }, host, body) {
       const { selector } = (body['spec'] ?? {}) as { selector?: unknown }
-      if (selector === undefined || selector === null || deferred.has(host.metadata.uid!)) return undefined
+      if (selector === undefined || deferred.has(host.metadata.uid!)) return undefined
       if ((await legacyPods.relabel(session, object.metadata.namespace!)) === 0) return undefined
       deferred.add(host.metadata.uid!)
       queues.addEdited(session, 'Service', object.metadata.namespace!, object.metadata.name!)

@@ -15,6 +15,7 @@ import { translateToHost } from '../../resources/translation.ts'
 import { hostName, type Host } from '../../host/host.ts'
 import { diffMetadata } from '../../translate/last-applied.ts'
 import { identityOf } from '../../identity.ts'
+import { diffSelector } from '../../resources/service/selector.ts'
 import { diffRequestedSpec, collides } from '../../resources/service/service.ts'
 import { keepHostAdditions } from '../../resources/host-additions.ts'
 import { translateHostError } from '../../translate/host-errors.ts'
@@ -114,7 +115,9 @@ export class ServiceWriter {
     })
     if (before === undefined) return this.#describeCreation(now, warnings)
     const { uid, resourceVersion, namespace, name } = now.metadata
-    const back = { metadata: { uid }, spec: mergeDiff(now['spec'], before['spec']) }
+    const selector = diffSelector((before as Service).spec.selector, (now as Service).spec.selector)
+    const spec = mergeDiff(now['spec'], before['spec']) as object | undefined
+    const back = { metadata: { uid }, spec: { ...spec, ...(selector && { selector }) } }
     return {
       host: now,
       warnings,

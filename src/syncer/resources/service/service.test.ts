@@ -166,12 +166,15 @@ test('buildPatch removes the fields and selector keys that the tenant removed', 
 })
 
 test('buildPatch keeps a missing or empty selector from selecting pods', () => {
+  const none = { 'tenantry.dev/cluster-uid': 'none' }
   for (const selector of [undefined, {}]) {
     const single = tenantView({ mode: 'single' })
     const translation = services.toHost(service({ selector, type: 'ClusterIP' }), single) as { object: KubeObject }
     assert.equal(translation.object['spec'].selector, undefined)
     const change = services.buildPatch(translation.object, service({ type: 'ClusterIP', selector: { app: 'web' } }))
-    assert.deepEqual(change, { type: 'merge', body: { spec: { selector: null } } })
+    assert.deepEqual(change, { type: 'merge', body: { spec: { selector: { app: null, ...none } } } })
+    for (const kept of [none, undefined])
+      assert.equal(services.buildPatch(translation.object, service({ type: 'ClusterIP', selector: kept })), undefined)
   }
 })
 

@@ -16,6 +16,7 @@ import { parseServiceName, translateDnsName } from '../publishing/dns-names.ts'
 import { checkExternalName, EXTERNAL_NAME_ANNOTATION, WITHHELD_NAME } from '../publishing/external-names.ts'
 import { formatLatestEvent, SELECTOR_REASON } from '../../policy/kind-explanation.ts'
 import { ADDRESS_FIELDS, detachClusterIp } from './own-range.ts'
+import { diffSelector } from './selector.ts'
 
 export const SERVICE_FIELDS = {
   ServiceSpec: {
@@ -237,7 +238,8 @@ function diffSpec(desired: ServiceSpec, host: ServiceSpec): SpecPatch {
   for (const field of SYNCED_FIELDS) {
     if (equalJson(desired[field], host[field])) continue
     if (desired[field] === undefined && DEFAULTED_FIELDS.has(field)) continue
-    out[field] = field === 'selector' ? diffSelector(desired[field], host[field]) : (desired[field] ?? null)
+    const change = field === 'selector' ? diffSelector(desired[field], host[field]) : (desired[field] ?? null)
+    if (change !== undefined) out[field] = change
   }
   return out
 }
@@ -283,14 +285,4 @@ function adoptNodePorts(tenant: ServicePort[] | undefined, host: ServicePort[] |
     return { ...p, nodePort }
   })
   return changed ? out : undefined
-}
-
-function diffSelector(
-  desired: ServiceSpec['selector'],
-  actual: ServiceSpec['selector'],
-): Record<string, string | null> | null {
-  if (desired === undefined) return null
-  const out: Record<string, string | null> = { ...desired }
-  for (const key of Object.keys(actual ?? {})) if (!Object.hasOwn(desired, key)) out[key] = null
-  return out
 }

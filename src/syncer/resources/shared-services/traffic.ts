@@ -4,6 +4,7 @@ import type { EndpointSlice, ServicePort } from '../../../machinery/types/genera
 import type { AllowedTraffic, HostAddresses, Peer, Port } from '../../policy/network-isolation.ts'
 import { formatServiceName } from '../../policy/service-mappings.ts'
 import type { HostServiceTraffic } from '../../types.ts'
+import { selectsPods } from '../service/selector.ts'
 import type { HostService } from './mirrored.ts'
 
 /** Limit on the addresses of one Service in a policy, because host objects have a maximum size. */
@@ -18,7 +19,7 @@ export function getHostServiceTraffic(
 ): HostServiceTraffic {
   const { type, selector = {}, ports = [], clusterIPs = [] } = service.spec
   if (type === 'ExternalName') return { namespace: to.namespace, traffic: [] }
-  const hasSelector = Object.keys(selector).length > 0
+  const hasSelector = selectsPods(service.spec)
   // Unlike a list of addresses, a selector stays correct while the manager is down.
   const pods: Peer = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': from.namespace } },
@@ -40,12 +41,12 @@ export function getHostServiceTraffic(
 
 /** Returns why network isolation blocks some endpoints of a host Service, or undefined if it allows all. */
 export function describeBlockedTraffic({ from, service, slices }: HostService): string | undefined {
-  const { type, selector = {}, ports = [] } = service.spec
+  const { type, ports = [] } = service.spec
   const name = `the host Service ${formatServiceName(from)}`
   if (type === 'ExternalName') return undefined
   if (ports.length === 0)
     return `${name} declares no ports, so network isolation blocks its endpoints; add the ports to that Service`
-  if (Object.keys(selector).length === 0 && slices.flatMap(({ endpoints }) => endpoints ?? []).length > MAX_ADDRESSES)
+  if (!selectsPods(service.spec) && slices.flatMap(({ endpoints }) => endpoints ?? []).length > MAX_ADDRESSES)
     return `${name} has more than ${MAX_ADDRESSES} endpoints, and network isolation blocks the rest; allow their range in isolation.networkPolicy.egress`
   return undefined
 }
