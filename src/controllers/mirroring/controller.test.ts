@@ -78,3 +78,18 @@ test('Endpoints of Services with a selector, and those of the API server, are no
   await cluster.until('one slice', async () => (await slicesOf(cluster, 'x')).length === 1)
   assert.equal((await slicesOf(cluster, 'kubernetes')).length, 1)
 })
+
+test('an address that Endpoints list twice is mirrored once, and is ready only if both entries are', async () => {
+  await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 0 }))
+  const ports = [{ port: 80 }]
+  const [one, two] = [{ ip: '10.0.0.1' }, { ip: '10.0.0.2' }]
+  await cluster.create(resources.services, { metadata: { name: 'db' }, spec: { ports } })
+  await cluster.create(resources.endpoints, {
+    metadata: { name: 'db' },
+    subsets: [
+      { addresses: [one, two], ports },
+      { addresses: [one], notReadyAddresses: [two], ports },
+    ],
+  })
+  await become(cluster, 'db', 'IPv4 10.0.0.1,10.0.0.2! :80')
+})

@@ -89,7 +89,14 @@ function slicesOf(endpoints: Endpoints): MirrorSlice[] {
       if (slice.endpoints!.length < MOST) slice.endpoints!.push(endpointOf(address, ready))
     }
   }
+  for (const slice of out.values()) slice.endpoints = removeDuplicates(slice.endpoints!)
   return [...out.values()]
+}
+
+/** As upstream, the address and the uid of the target identify an endpoint, and an entry that is not ready takes precedence. */
+function removeDuplicates(endpoints: readonly Endpoint[]): Endpoint[] {
+  const groups = Map.groupBy(endpoints, ({ addresses, targetRef }) => `${addresses[0]} ${targetRef?.uid ?? ''}`)
+  return Array.from(groups.values(), (group) => group.find(({ conditions }) => !conditions?.ready) ?? group[0]!)
 }
 
 function endpointOf({ ip, hostname, nodeName, targetRef }: EndpointAddress, ready: boolean): Endpoint {
