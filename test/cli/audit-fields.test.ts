@@ -46,7 +46,12 @@ test('the commands warn once of a misspelt field in an audit policy', async (t) 
   await t.test('that is also invalid', async () => {
     writeFileSync(file, 'audit: {policy: {rule: [{level: None}]}}')
     await assertWarnings(/correct or remove rule$/gm, [`create c -f ${file} --dry-run=client`])
-    assert.match((await run(`create c -f ${file}`)).stderr, /add the field "rules", or correct its spelling/)
+    assert.match(
+      (await run(`create c -f ${file}`)).stderr,
+      /add the field "rules", or correct its spelling.* unknown: rule\b/,
+    )
+    const partial = 'create e --class team --set audit.policy.omitManagedFields=true --dry-run=server'
+    assert.match((await run(partial)).stderr, /inherits no rules from a class/)
 
     writeFileSync(file, 'audit: {policy: {rules: [null]}}')
     const { code, stderr } = await run(`create d -f ${file} --dry-run=server`)

@@ -7,6 +7,7 @@ import {
 } from '../../../apiserver/authn/oidc/config.ts'
 import { SERVICE_ACCOUNT_ISSUER } from '../../../cluster/contract.ts'
 import type { ControlPlaneSpec } from '../../engines/engine.ts'
+import { formatUnknownAuditFields } from '../../api/audit-fields.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import type { VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 
@@ -35,7 +36,14 @@ export function resolveAuthenticationAndAudit(
         authenticationFrom?.secretKeyRef === undefined ? error.message : 'no valid AuthenticationConfiguration'
       throw new InvalidSpecError(`spec.authenticationFrom: ${why}`)
     }
-    if (error instanceof AuditPolicyError) throw new InvalidSpecError(`spec.audit.policy: ${error.message}`)
+    if (error instanceof AuditPolicyError)
+      throw new InvalidSpecError(`spec.audit.policy: ${error.message}${suggestCause(audit?.policy)}`)
     throw error
   }
+}
+
+function suggestCause(policy: object = {}): string {
+  const unknown = formatUnknownAuditFields(policy)
+  if (unknown !== undefined) return `; these fields are unknown: ${unknown}`
+  return 'rules' in policy ? '' : '; a policy inherits no rules from a class'
 }
