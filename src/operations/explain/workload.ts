@@ -20,7 +20,7 @@ const WORKLOAD_RESOURCES = [deployments, statefulsets, daemonsets, jobs, cronjob
 /** Returns the names that kubectl accepts for a kind. */
 export function listKindNames({ group, version, resource, kind }: Resource): readonly string[] {
   const short = typeTable.resource(group, version, resource)?.shortNames ?? []
-  return [kind.toLowerCase(), resource, `${resource}.${group}`, ...short]
+  return [kind.toLowerCase(), resource, `${kind.toLowerCase()}.${group}`, `${resource}.${group}`, ...short]
 }
 
 export function findWorkload(word: string): Resource | undefined {
