@@ -17,6 +17,7 @@ import type { HostShards } from './host/shards.ts'
 import { hasOwnRules, type RulesOwner } from './lifecycle/host-context.ts'
 import { findHostPod, findHostService, hasOnlySimulatedNodes, isSimulatedAddress } from './lifecycle/host-lookups.ts'
 import { listHostPods, withdrawPods } from './lifecycle/pod/shutdown.ts'
+import { withdrawPodEndpoints } from './lifecycle/unsynced-endpoints.ts'
 import type { HostAddresses } from './policy/network-isolation.ts'
 import { defaultRules, type HostRules } from './policy/host-rules.ts'
 import type { NamedObject } from './resources/named-objects.ts'
@@ -171,15 +172,16 @@ export class Syncer {
     return this.#engine.purger.purge(uid, signal)
   }
 
-  /** Deletes the published endpoints and the unfinished host pods of a removed cluster. Returns the pods that are still terminating. */
+  /** Deletes the unfinished host pods of a removed cluster, and their endpoints. Returns the pods that are still terminating. */
   async withdraw(uid: string): Promise<readonly KubeObject[]> {
     await this.withdrawEndpoints(uid)
     return withdrawPods(this.#engine.host, uid)
   }
 
-  /** Deletes the published endpoints of a removed cluster, because other pods may get their addresses. */
-  withdrawEndpoints(uid: string): Promise<void> {
-    return this.#engine.lifecycle.sharedServices.withdraw(uid)
+  /** Deletes the endpoints that the syncer has written for a removed cluster's pods, because other pods may get their addresses. */
+  async withdrawEndpoints(uid: string): Promise<void> {
+    await this.#engine.lifecycle.sharedServices.withdraw(uid)
+    await withdrawPodEndpoints(this.#engine.host, uid)
   }
 
   /** Runs a resync now, which finds the changes that watch events have missed. */

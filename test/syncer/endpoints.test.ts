@@ -9,6 +9,8 @@ import {
   type KubeObject,
   type TestVirtualCluster,
 } from '../../src/index.ts'
+import { PeriodicResync } from '../../src/syncer/engine/resync.ts'
+import { Host } from '../../src/syncer/host/host.ts'
 import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'default' }
@@ -158,6 +160,63 @@ for (const placement of ['namespaces', 'single'] as const) {
         const { items } = await host.client.list(resources.endpointslices, { labelSelector })
         return items.every((one) => one.metadata.annotations!['tenantry.dev/name'] !== 'legacy-2')
       })
+    })
+
+    test('a paused cluster keeps no endpoint that is or becomes a pod, and a resume restores the valid ones', async (t) => {
+      const { name, namespace } = tenant.object.metadata
+      const setPaused = async (paused) => {
+        await host.client.patch(
+          resources.virtualclusters,
+          name,
+          { type: 'merge', body: { spec: { paused } } },
+          { namespace },
+        )
+        await eventually('the phase follows', async () => {
+          const { status } = await host.client.get(resources.virtualclusters, name, { namespace })
+          return status.phase === (paused ? 'Paused' : 'Running')
+        })
+      }
+      const findOnHost = async (resource, own) =>
+        (await host.client.list(resource)).items.find(
+          ({ metadata }) => metadata.annotations?.['tenantry.dev/name'] === own,
+        )
+      const readAddresses = async () =>
+        (await findOnHost(resources.endpointslices, 'resting-1')).endpoints.flatMap(({ addresses }) => addresses).join()
+      /** On some hosts, pods get addresses outside the podCIDRs of the nodes. */
+      const giveToOther = async (ip) => {
+        const { metadata } = await findOnHost(resources.pods, 'taker')
+        const body = { status: { podIP: ip, podIPs: [{ ip }] } }
+        const query = { namespace: metadata.namespace, subresource: 'status' }
+        await host.client.patch(resources.pods, metadata.name, { type: 'merge', body }, query)
+      }
+      const external = [OUTSIDE, '192.0.2.21', '192.0.2.22']
+      const mine = await podAddress(tenant, 'resting')
+      await podAddress(other, 'taker')
+      await tenant.client.create(resources.services, service('resting'), at)
+      await tenant.client.create(resources.endpointslices, slice('resting-1', 'resting', mine, ...external), at)
+      await waitForEndpoints('resting', [mine, ...external].join())
+      await setPaused(true)
+      assert.equal(await readAddresses(), external.join())
+
+      const { syncer } = await host.manager()
+      const resync = t.mock.method(PeriodicResync.prototype, 'run', async () => undefined)
+      await giveToOther(external[2])
+      await eventually('the pod event removes it', async () => (await readAddresses()) === external.slice(0, 2).join())
+      resync.mock.restore()
+
+      const patch = t.mock.method(Host.prototype, 'patch', () => Promise.reject(new Error('the host is unavailable')))
+      await giveToOther(external[1])
+      await eventually('the removal has failed', () =>
+        patch.mock.calls.some((call) => call.arguments[0] === resources.endpointslices),
+      )
+      patch.mock.restore()
+      await syncer.scan()
+      assert.equal(await readAddresses(), OUTSIDE)
+
+      await setPaused(false)
+      await eventually('the free address returns', async () =>
+        (await readAddresses()).endsWith(`${OUTSIDE},${external[2]}`),
+      )
     })
   })
 }

@@ -107,6 +107,8 @@ export class PeriodicResync {
       for (const kind of session.kinds.all) hooksOf(kind).onResync?.(session)
       await yieldToOthers()
     }
+    if (!this.#stopped)
+      await this.#options.lifecycle.resyncRemoved(() => this.#budget.waitIfExhausted(), this.#options.onError)
   }
 
   /** Queues a tenant object that is out of sync, or records in `pairs` that it is in sync. */

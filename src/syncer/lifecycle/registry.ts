@@ -31,6 +31,7 @@ import { SharedServices } from './shared-services/shared-services.ts'
 import { Retention } from './storage/retention.ts'
 import { applyMirroredVolume } from './storage/volumes.ts'
 import { createUnlessBindingInTenant } from './storage/tenant-binding.ts'
+import { removeForeignEndpoints } from './unsynced-endpoints.ts'
 
 const NO_HOOKS: LifecycleHooks = {}
 
@@ -118,6 +119,14 @@ export class Lifecycle {
     this.#retention.stop()
     this.#stopPodWatch?.()
     this.sharedServices.stop()
+  }
+
+  /** The part of the periodic resync for clusters that are not synced. @param pause keeps the resync within its time budget */
+  async resyncRemoved(pause: () => Promise<void> | undefined, onError: (error: unknown) => void): Promise<void> {
+    for (const slice of this.#context.host.informers.EndpointSlice.list()) {
+      await pause()
+      await removeForeignEndpoints(this.#context, slice).catch(onError)
+    }
   }
 
   run(work: LifecycleWork): Promise<void> {

@@ -150,7 +150,7 @@ export class EndpointAddressPolicy {
    */
   async #findOwner(text: string): Promise<string> {
     const { client, ranges } = this.#options
-    const address = formatAddress(extractEmbeddedIPv4(parseAddress(text)!.bytes))
+    const address = normalizeAddress(text)
     const fieldSelector = `status.podIP=${address}`
     const pods = await client.list(resources.pods, { fieldSelector, resourceVersion: '0', limit: 1 })
     if (pods.items.length > 0) return FOREIGN_POD_MESSAGE
@@ -205,6 +205,12 @@ export class EndpointAddressPolicy {
 
 const FOREIGN_POD_MESSAGE = 'it belongs to a pod outside this virtual cluster'
 const HOST_MACHINE_MESSAGE = 'it belongs to a node or API server of the host cluster'
+
+/** Returns the address that traffic to `text` reaches, as a pod's status would spell it. */
+export function normalizeAddress(text: string): string {
+  const parsed = parseAddress(text)
+  return parsed === undefined ? text : formatAddress(extractEmbeddedIPv4(parsed.bytes))
+}
 
 /** Returns a pod's IP addresses. A pod on the host network has none of its own. */
 export function getPodAddresses(pod: KubeObject): readonly string[] {
