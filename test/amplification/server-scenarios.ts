@@ -49,7 +49,10 @@ const aggregating = (name, scale, parts, find, paths): Scenario => ({
   buildParts: () => parts,
   async run(trial, grown) {
     const bodies = new Map()
+    const { length } = JSON.stringify(grown)
     const { port } = await listen(trial, ({ url }, response) => {
+      // Each refresh of an APIService starts here: one after its registration, and then one a minute.
+      if (url === '/apis') trial.fetchedBytes += length
       const kind = url.replace(/g\d+/, 'g0')
       // Encoding megabytes for each response would make the manager's probes time out.
       if (!bodies.has(kind)) bodies.set(kind, encodeJson(find(kind, grown)))
@@ -70,13 +73,15 @@ const aggregating = (name, scale, parts, find, paths): Scenario => ({
     }
     const registerAll = async () => {
       for (const [n, group] of GROUPS.entries()) await register(group, n)
-      await trial.waitFor('the APIServices are available, or exceed the limit of a response', async () => {
-        const { text } = await session.must(APISERVICES, { keep: true })
-        return text.match(/all checks passed|the response is larger than/g)?.length === GROUPS.length
-      })
+      // The timeout applies to each advance, because all of them take minutes on a busy machine.
+      for (let done = 0; done < GROUPS.length && trial.subject.isAlive;)
+        await trial.waitFor('another APIService is available, or exceeds the limit of a response', async () => {
+          const { text } = await session.must(APISERVICES, { keep: true })
+          const count = text.match(/all checks passed|the response is larger than/g)?.length ?? 0
+          return count > done && (done = count) > 0
+        })
     }
-    const { length } = JSON.stringify(grown)
-    await trial.step('register the APIServices', length, registerAll, GROUPS.length * length)
+    await trial.step('register the APIServices', length, registerAll)
     await trial.send('/apis', { aggregated: true })
     for (const path of paths) {
       await trial.send(path)

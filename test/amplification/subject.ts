@@ -82,8 +82,8 @@ export class Subject implements AsyncDisposable {
     return session
   }
 
-  /** Includes the work of controllers and the syncer that follows the action. Kills a manager that exceeds `fatal`. */
-  async measure(act: () => Promise<unknown>, fatal: Cost): Promise<Cost> {
+  /** Includes the work of controllers and the syncer that follows the action. Kills a manager that exceeds the fatal cost. */
+  async measure(act: () => Promise<unknown>, getFatal: () => Cost): Promise<Cost> {
     await this.#collectGarbage()
     writeFileSync(`/proc/${this.#child.pid}/clear_refs`, '5')
     const [bytes, cpuMs, scale] = [this.#readBytes('VmRSS'), this.#readCpuMs(), slowness()]
@@ -96,6 +96,7 @@ export class Subject implements AsyncDisposable {
       const now = { bytes: this.#readBytes('VmHWM') - bytes, cpuMs: (this.#readCpuMs() - cpuMs) / scale }
       if (!this.isAlive) return { ...cost, bytes: Infinity }
       cost = now
+      const fatal = getFatal()
       if (cost.bytes > fatal.bytes || cost.cpuMs > fatal.cpuMs) {
         this.#child.kill('SIGKILL')
         return cost

@@ -39,6 +39,8 @@ export class Trial {
   readonly stack = new AsyncDisposableStack()
   readonly subject: Subject
   readonly input: Input
+  /** What the manager has fetched on its own schedule. It counts as streamed in the step that runs at that time. */
+  fetchedBytes = 0
   readonly #allow: Allowance
   #session: Session | undefined
   #storedBytes = 0
@@ -79,16 +81,21 @@ export class Trial {
    * @param streamedBytes data that passes through the manager, and so may cost CPU time but no memory
    */
   async step(name: string, requestBytes: number, act, streamedBytes = 0): Promise<void> {
+    this.fetchedBytes = 0
     const allow = (): Cost => ({
       bytes: this.#allow(requestBytes, this.#storedBytes).bytes,
-      cpuMs: this.#allow(requestBytes + streamedBytes, this.#storedBytes).cpuMs + (this.input.scenario.jobCpuMs ?? 0),
+      cpuMs:
+        this.#allow(requestBytes + streamedBytes + this.fetchedBytes, this.#storedBytes).cpuMs +
+        (this.input.scenario.jobCpuMs ?? 0),
     })
-    const { bytes, cpuMs } = allow()
     let outcome = ''
-    const cost = await this.subject.measure(async () => (outcome = (await act()) ?? ''), {
-      bytes: 3 * bytes,
-      cpuMs: 1.5 * cpuMs,
-    })
+    const cost = await this.subject.measure(
+      async () => (outcome = (await act()) ?? ''),
+      () => ({
+        bytes: 3 * allow().bytes,
+        cpuMs: 1.5 * allow().cpuMs,
+      }),
+    )
     const allowed = allow()
     const step = {
       name,
