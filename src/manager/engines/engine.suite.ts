@@ -10,6 +10,7 @@ import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setImmediate } from 'node:timers/promises'
+import { defaultLimits } from '../../apiserver/transport/limits.ts'
 import { HttpsClient } from '../../client/https.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { resources } from '../../client/resources.ts'
@@ -199,9 +200,22 @@ export function testEngine(
           await client.create(resources.configmaps, { metadata: { name: `large-${i}`, namespace: 'default' }, data })
       })
       const { server: url, ca, clientCertificate: cert, clientKey: key } = connection
-      const [response] = await once(get(`${url}/api/v1/configmaps`, { ca, cert, key, agent: false }), 'response')
-      // The client is slower than the drain and the flush of watches, and the kernel cannot buffer the whole list.
-      const [body] = await Promise.all([sleep(2000).then(() => buffer(response)), plane[Symbol.asyncDispose]()])
+      const listDuringDisposal = async () => {
+        const [response] = await once(get(`${url}/api/v1/configmaps`, { ca, cert, key, agent: false }), 'response')
+        const deadline = performance.now() + defaultLimits.close
+        // The client is slower than the drain and the flush of watches, and the kernel cannot buffer the whole list.
+        const reading = sleep(2000)
+          .then(() => buffer(response))
+          .catch((error) => (performance.now() < deadline ? Promise.reject(error) : undefined))
+        return (await Promise.all([reading, plane[Symbol.asyncDispose]()]))[0]
+      }
+      // On a busy machine the transfer can outlast the grace period. Only such an attempt is repeated.
+      let body = await listDuringDisposal()
+      for (let attempts = 1; body === undefined; attempts++) {
+        assert.ok(attempts < 4, 'no list has finished within the grace period')
+        plane = await start()
+        body = await listDuringDisposal()
+      }
       assert.equal(JSON.parse(body).items.filter((one) => one.data?.text === data.text).length, 12)
     })
 
