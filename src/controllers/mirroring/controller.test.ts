@@ -4,7 +4,7 @@ import { resources } from '../../client/resources.ts'
 import { FACTS, loopCluster, type LoopCluster } from '../fixture.ts'
 import { controllerOf } from '../meta.ts'
 import { hostControllers } from '../controller-sets.ts'
-import type { MirrorSlice } from './slices.ts'
+import { mirrorChanges, type MirrorSlice } from './slices.ts'
 
 const slicesOf = async (cluster: LoopCluster, name: string): Promise<MirrorSlice[]> =>
   (
@@ -92,4 +92,14 @@ test('an address that Endpoints list twice is mirrored once, and is ready only i
     ],
   })
   await become(cluster, 'db', 'IPv4 10.0.0.1,10.0.0.2! :80')
+})
+
+test('mirrorChanges does not count repeated addresses against the 1,000 endpoints of a slice', () => {
+  const createSubset = (first: number) => ({
+    addresses: Array.from({ length: 600 }, (_, i) => ({ ip: `10.0.${(first + i) >> 8}.${(first + i) & 255}` })),
+    ports: [{ port: 80 }],
+  })
+  const count = (...firsts: number[]) =>
+    mirrorChanges({ metadata: { name: 'db' }, subsets: firsts.map(createSubset) }, []).create[0].endpoints.length
+  assert.deepEqual([count(0, 0, 100), count(0, 600)], [700, 1000])
 })

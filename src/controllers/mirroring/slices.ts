@@ -86,10 +86,10 @@ function slicesOf(endpoints: Endpoints): MirrorSlice[] {
         out.set(key, slice)
         byVersion.set(version, slice)
       }
-      if (slice.endpoints!.length < MOST) slice.endpoints!.push(endpointOf(address, ready))
+      slice.endpoints!.push(endpointOf(address, ready))
     }
   }
-  for (const slice of out.values()) slice.endpoints = removeDuplicates(slice.endpoints!)
+  for (const slice of out.values()) slice.endpoints = removeDuplicates(slice.endpoints!).slice(0, MOST)
   return [...out.values()]
 }
 
