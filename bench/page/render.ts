@@ -9,21 +9,21 @@ const TOLERANCE_TEXT = `${TOLERANCE * 100} %`
 
 export function renderPage(records: Records): string {
   const complete = Object.values(records).filter(isComplete)
-  const machines = [...new Set(complete.map(({ machine }) => machine))].join(' or on ')
+  const machines = [...new Set(complete.map(({ machine }) => machine))]
   const head = `# Benchmarks
 
-\`node bench/all.ts\` wrote this page on ${machines}. The servers and the load share those cores.
+\`node bench/all.ts\` wrote this page on ${machines.join(' or on ')}. The servers and the load share those cores.
 The store is SQLite with synced commits, unless a section names another. Absolute times can differ by a factor of two between machines.
 
 **Every ratio is Tenantry's cost divided by the reference's, so lower is better.** For a rate, the cost is the time per operation: 0.25 means four times the rate.
 Both sides take turns for at least three rounds, in each of two runs. A table gives the median and the range of the rounds' ratios, and only if the medians of the two runs agree within ${TOLERANCE_TEXT}.
 A run is discarded if a control fails, which is a ratio whose bounds are known in advance.
 `
-  const sections = SECTIONS.map((section) => renderSection(section, records[section.title]))
+  const sections = SECTIONS.map((section) => renderSection(section, records[section.title], machines.length > 1))
   return [head, ...sections, renderSizing(complete.flatMap((one) => joinRuns(one).published))].join('\n')
 }
 
-function renderSection(section: Section, record: SectionRecord | undefined): string {
+function renderSection(section: Section, record: SectionRecord | undefined, namesMachine: boolean): string {
   const { title, method, hasPlot } = section
   const commands = section.commands.map((command) => `\`${formatCommand(command)}\``).join(' and ')
   if (record === undefined || !isComplete(record))
@@ -32,7 +32,7 @@ function renderSection(section: Section, record: SectionRecord | undefined): str
   const names = withheld.map((name) => `"${name}"${isAlwaysMissed(record, name) ? ' (**goal missed** in both)' : ''}`)
   const comparisons = published.filter(isComparison)
   return [
-    `## ${title}\n\n${commands} on commit ${record.commit}. ${method}\n`,
+    `## ${title}\n\n${commands} on commit ${record.commit}${namesMachine ? `, on ${record.machine}` : ''}. ${method}\n`,
     ...(published.length > 0 ? [renderTable(section, published)] : []),
     ...(withheld.length > 0
       ? [`Not published, because the runs differ by more than ${TOLERANCE_TEXT}: ${names.join(', ')}.\n`]

@@ -76,6 +76,11 @@ test('renderPage gives the verdict of a figure without a reference', () => {
   assert.ok(page.includes('| a | 90 ms | 100 ms, met |\n| a | 135 ms | 100 ms, missed |\n'))
 })
 
+test('renderPage names the machine of a section if the sections ran on different machines', () => {
+  const DNS = createRecord([{ name: 'a', unit: 'ms', values: [1] }])
+  assert.match(renderPage({ ...JSON.parse(read('bench/figures.json')), DNS }), /on commit abc, on a machine\./)
+})
+
 test('every recorded run passes its controls', () => {
   for (const [title, { runs }] of Object.entries(JSON.parse(read('bench/figures.json'))))
     assert.deepEqual(runs.flatMap(findFaults), [], title)
