@@ -23,6 +23,7 @@ import {
   registerReconcileMetric,
   syncerMetrics,
 } from '../../src/manager/metrics.ts'
+import { registerThreadMetric } from '../../src/apiserver/large/thread.ts'
 import { registerJobMetrics } from '../../src/cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from '../../src/manager/quarantine/metrics.ts'
 import { registerReplicaMetrics } from '../../src/manager/replicas/metrics.ts'
@@ -59,6 +60,7 @@ export function ofProcess(): readonly Metric[] {
   budgetMetrics(registry, () => assert.fail('only names are read'))
   registerReplicaMetrics(registry, assert.fail, assert.fail)
   registerJobMetrics(registry)
+  registerThreadMetric(registry)
   registerTrafficMetrics(registry)
   registerQuarantineMetrics(registry, () => [])
   registerBackupMetrics(registry, () => [])

@@ -42,6 +42,7 @@ import {
   syncerMetrics,
 } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
+import { registerThreadMetric } from '../apiserver/large/thread.ts'
 import { registerJobMetrics } from '../cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from './quarantine/metrics.ts'
 import { Watchdog } from './quarantine/watchdog.ts'
@@ -214,6 +215,7 @@ export function createManager({
   registerOrphanMetric(runtime.registry, () => manager.states?.listOrphans().length ?? 0)
   registerReconcileMetric(runtime.registry, () => manager.countQueued())
   registerJobMetrics(runtime.registry)
+  registerThreadMetric(runtime.registry)
   registerQuarantineMetrics(runtime.registry, () => manager.trials.blamed.values())
   registerBackupMetrics(runtime.registry, () => manager.backups?.listStates() ?? [])
   const toControlPlaneId = (stateId: string) => getKeyspaceId(toStateId(stateId))

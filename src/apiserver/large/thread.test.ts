@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LargeThread, runOnWorker, THREAD_LIMITS } from './thread.ts'
+import { Registry } from '../metrics/registry.ts'
+import { LargeThread, registerThreadMetric, runOnWorker, THREAD_LIMITS } from './thread.ts'
 
 const times = <T>(count: number, build: (n: number) => T): T[] => Array.from({ length: count }, (_, n) => build(n))
 
@@ -28,11 +29,18 @@ test('runOnWorker replaces a thread whose caches have filled its heap, before it
     threads++
     worker.on('error', (error) => failures.push(error))
   })
+  const registry = new Registry()
+  registerThreadMetric(registry)
+  const countRestarts = () => Number(/^tenantry_large_object_thread_restarts_total (.*)/m.exec(registry.render())[1])
+  let restarts = 0
+  // An earlier test of this process may have left a thread, whose replacement counts too.
+  process.once('worker', () => (restarts = countRestarts()))
   let jobs = 0
   // oxlint-disable-next-line no-unmodified-loop-condition
   while (threads < 2 && jobs < 200) assert.deepEqual((await checkWidget(jobs++)).errors, [])
   assert.deepEqual({ threads, failures }, { threads: 2, failures: [] })
   assert.ok(jobs > 20, `the thread was replaced after only ${jobs} jobs`)
+  assert.equal(countRestarts(), restarts + 1)
 })
 
 test('LargeThread stops a job at its limits of CPU time and memory, and tells the jobs behind it to retry', async () => {

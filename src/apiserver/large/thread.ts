@@ -3,6 +3,7 @@ import { Worker } from 'node:worker_threads'
 import { ownFile } from '../../machinery/own-file.ts'
 import { errors, StatusError } from '../../machinery/status.ts'
 import type { Seat } from '../contract.ts'
+import type { Registry } from '../metrics/registry.ts'
 import type { JobName, Jobs, Reply, Request } from './contract.ts'
 import { setFlagsFromString } from 'node:v8'
 
@@ -139,6 +140,12 @@ export class LargeThread {
 }
 
 let thread: LargeThread | undefined
+let endedThreads = 0
+
+export function registerThreadMetric(registry: Registry): void {
+  const help = 'Times that the worker thread for large objects was replaced, because it had reached a limit or failed.'
+  registry.counter({ name: 'tenantry_large_object_thread_restarts_total', help }, () => endedThreads)
+}
 
 /**
  * Runs a job on the worker thread, queued fairly among tenants.
@@ -152,7 +159,9 @@ export function runOnWorker<N extends JobName>(
   const work = (): Promise<Jobs[N]['output']> => {
     if (thread === undefined) {
       const created = new LargeThread(THREAD_LIMITS, () => {
-        if (thread === created) thread = undefined
+        if (thread !== created) return
+        thread = undefined
+        endedThreads++
       })
       thread = created
     }
