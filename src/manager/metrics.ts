@@ -46,6 +46,13 @@ export function registerAdmissionMetrics(
     () => getManager().syncer.countHeldBack(),
   )
   registry.counter(
+    {
+      name: 'tenantry_syncer_endpoint_check_failures_total',
+      help: "Failed checks that the endpoints of a paused, sleeping or unloaded virtual cluster do not lead to others' pods.",
+    },
+    () => getManager().syncer.endpointCheckFailures,
+  )
+  registry.counter(
     { name: 'tenantry_copies_rejected_total', help: 'Attempts to fork or restore whose data did not pass its check.' },
     () => getManager().copies.rejectedCount,
   )

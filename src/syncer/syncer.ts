@@ -17,7 +17,6 @@ import type { HostShards } from './host/shards.ts'
 import { hasOwnRules, type RulesOwner } from './lifecycle/host-context.ts'
 import { findHostPod, findHostService, hasOnlySimulatedNodes, isSimulatedAddress } from './lifecycle/host-lookups.ts'
 import { listHostPods, withdrawPods } from './lifecycle/pod/shutdown.ts'
-import { withdrawPodEndpoints } from './lifecycle/unsynced-endpoints.ts'
 import type { HostAddresses } from './policy/network-isolation.ts'
 import { defaultRules, type HostRules } from './policy/host-rules.ts'
 import type { NamedObject } from './resources/named-objects.ts'
@@ -181,7 +180,12 @@ export class Syncer {
   /** Deletes the endpoints that the syncer has written for a removed cluster's pods, because other pods may get their addresses. */
   async withdrawEndpoints(uid: string): Promise<void> {
     await this.#engine.lifecycle.sharedServices.withdraw(uid)
-    await withdrawPodEndpoints(this.#engine.host, uid)
+    await this.#engine.lifecycle.unsyncedEndpoints.withdraw(uid)
+  }
+
+  /** The number of failed checks of the endpoints of clusters that are not synced. */
+  get endpointCheckFailures(): number {
+    return this.#engine.lifecycle.unsyncedEndpoints.failures
   }
 
   /** Runs a resync now, which finds the changes that watch events have missed. */

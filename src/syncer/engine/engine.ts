@@ -123,12 +123,12 @@ export class Engine {
       now: () => clock.now(),
       steady,
       recordWarning: ({ tenant }, ...warning) => this.#warnings.record(tenant.client, ...warning),
+      logError: (message, error) => logError(message)(error),
       onSharedServices: (uid) => options.onSharedServices?.(uid),
       sync: (...key) => this.#toHost.sync(...key),
       getPending: ({ tenant }, kind, namespace, name) => pending.get(tenant.uid, `${kind}/${namespace}/${name}`),
     }
     const recordWarning: RecordWarning = (...warning) => void context.recordWarning(...warning)
-    const { hooksOf } = (this.lifecycle = new Lifecycle(context, this.ranges, clock))
     const hostContext = (this.hostContext = new HostContext({
       client,
       host,
@@ -142,6 +142,7 @@ export class Engine {
       warn: (message) => options.onError?.(message, {}),
       steady,
     }))
+    const { hooksOf } = (this.lifecycle = new Lifecycle(context, this.ranges, hostContext.endpointPolicy, clock))
     this.purger = new Purger(host, hooksOf)
     const onChange = (object: KubeObject, gone: boolean): void => this.#onHostChange(object, gone)
     const watch = (this.#watch = new HostWatch({ client, host, queues, quota, sessions, hooksOf, onChange, steady }))

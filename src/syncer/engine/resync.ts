@@ -107,8 +107,7 @@ export class PeriodicResync {
       for (const kind of session.kinds.all) hooksOf(kind).onResync?.(session)
       await yieldToOthers()
     }
-    if (!this.#stopped)
-      await this.#options.lifecycle.resyncRemoved(() => this.#budget.waitIfExhausted(), this.#options.onError)
+    if (!this.#stopped) await this.#options.lifecycle.unsyncedEndpoints.resync(() => this.#budget.waitIfExhausted())
   }
 
   /** Queues a tenant object that is out of sync, or records in `pairs` that it is in sync. */

@@ -170,6 +170,8 @@ export interface HookContext {
   /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
   readonly recordWarning: (...args: Parameters<RecordWarning>) => Promise<void>
+  /** Logs a failure that no tenant object reports. */
+  readonly logError: (message: string, error: unknown) => void
   /** Syncs another object to the host now, without queueing it. */
   sync(session: Session, kind: SyncedKind, namespace: string, name: string): Promise<Outcome>
   /** Returns the state of an object's sync to the host, unless it has succeeded. */

@@ -67,8 +67,8 @@ export interface HostContextOptions {
 
 export class HostContext {
   readonly namedObjects: NamedObjects
+  readonly endpointPolicy: EndpointAddressPolicy
   readonly #options: HostContextOptions
-  readonly #addresses: EndpointAddressPolicy
   readonly #addressBook: HostAddressBook
   readonly #servers: ControlPlaneEndpoints
   readonly #storage: HostStorage
@@ -85,7 +85,7 @@ export class HostContext {
     // A client that is limited to some namespaces cannot tell who owns an address, so the host rules must list the
     // external ranges explicitly.
     const isConfined = client.namespaces !== undefined && rules.endpoints === defaultRules.endpoints
-    this.#addresses = new EndpointAddressPolicy({
+    this.endpointPolicy = new EndpointAddressPolicy({
       client,
       nodes: host.nodes,
       pods: host.allPods,
@@ -251,7 +251,7 @@ export class HostContext {
   #createLookups(tenant: Tenant): HostSide {
     const { host } = this.#options
     const rules = this.#resolveRules(tenant)
-    if (rules.endpoints !== this.#options.rules.endpoints) this.#addresses.setOutside(tenant.uid, rules.endpoints)
+    if (rules.endpoints !== this.#options.rules.endpoints) this.endpointPolicy.setOutside(tenant.uid, rules.endpoints)
     if (tenant.isolation?.networkPolicy !== undefined) this.#addressBook.warnOfPlugin()
     return {
       rules,
@@ -270,8 +270,8 @@ export class HostContext {
         const identity = pod && identityOf(pod)
         return identity?.tenant === tenant.uid && identity.namespace === namespace ? identity : undefined
       },
-      checkAddress: (address) => this.#addresses.validate(tenant.uid, address),
-      isDue: (addresses) => this.#addresses.isDue(tenant.uid, addresses),
+      checkAddress: (address) => this.endpointPolicy.validate(tenant.uid, address),
+      isDue: (addresses) => this.endpointPolicy.isDue(tenant.uid, addresses),
       offered: (kind, rules) => this.#classes.offered(kind, rules),
       priorities: (rules) => this.#classes.priorities(rules),
       runtimes: (rules) => this.#classes.runtimes(rules),
@@ -281,7 +281,7 @@ export class HostContext {
 
   /** Resolves who owns the addresses to which a tenant object routes traffic. */
   resolveAddresses({ uid }: Tenant, addresses: readonly string[]): Promise<void> {
-    return this.#addresses.lookUp(uid, addresses)
+    return this.endpointPolicy.lookUp(uid, addresses)
   }
 
   /** Keeps the host names of an Ingress or route for its tenant while the object is off the host. */
@@ -302,6 +302,6 @@ export class HostContext {
 
   /** Drops the state of a removed tenant. */
   forget(uid: string): void {
-    this.#addresses.forget(uid)
+    this.endpointPolicy.forget(uid)
   }
 }

@@ -6,6 +6,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { PersistentVolumeClaim } from '../../machinery/types/generated/kinds.ts'
 import type { ServiceRanges } from '../from-host/service-ranges.ts'
 import { identityOf, type Identity } from '../identity.ts'
+import type { EndpointAddressPolicy } from '../policy/endpoint-addresses.ts'
 import { checkClaimLimits } from '../resources/pod/outdated.ts'
 import type { ObjectOf, SyncedKind } from '../resources/registry.ts'
 import { checkTenantVolume } from '../resources/storage/tenant-volumes.ts'
@@ -31,7 +32,7 @@ import { SharedServices } from './shared-services/shared-services.ts'
 import { Retention } from './storage/retention.ts'
 import { applyMirroredVolume } from './storage/volumes.ts'
 import { createUnlessBindingInTenant } from './storage/tenant-binding.ts'
-import { removeForeignEndpoints } from './unsynced-endpoints.ts'
+import { UnsyncedEndpoints } from './unsynced-endpoints.ts'
 
 const NO_HOOKS: LifecycleHooks = {}
 
@@ -42,13 +43,14 @@ export class Lifecycle {
   readonly hooksOf: HooksOf
   readonly serviceRequests: ServiceRequests
   readonly sharedServices: SharedServices
+  readonly unsyncedEndpoints: UnsyncedEndpoints
   readonly #context: HookContext
   readonly #nodes: NodeWriter
   readonly #retention: Retention
   readonly #projected: Projected
   #stopPodWatch: (() => void) | undefined
 
-  constructor(context: HookContext, ranges: ServiceRanges, clock: Clock) {
+  constructor(context: HookContext, ranges: ServiceRanges, endpointPolicy: EndpointAddressPolicy, clock: Clock) {
     const { host, namespaces, queues, sessions, now, steady } = context
     const recordWarning: RecordWarning = (...warning) => void context.recordWarning(...warning)
     const legacyPods = new LegacyPods(context)
@@ -63,6 +65,7 @@ export class Lifecycle {
     }
     this.serviceRequests = new ServiceRequests({ writer, ranges, queues, sessions, steady })
     this.sharedServices = new SharedServices(context)
+    this.unsyncedEndpoints = new UnsyncedEndpoints(context, endpointPolicy)
     const hooks = new Map<string, LifecycleHooks>(Object.entries(this.#createHooks(legacyPods)))
     this.hooksOf = (kind) => hooks.get(kind) ?? NO_HOOKS
   }
@@ -112,21 +115,15 @@ export class Lifecycle {
   /** The host caches must be filled. */
   start(): void {
     this.#retention.start()
-    this.#stopPodWatch = this.#context.host.allPods.onEvent((event) => requeueEndpointSlices(this.#context, event))
+    this.#stopPodWatch = this.#context.host.allPods.onEvent((event) =>
+      requeueEndpointSlices(this.#context, this.unsyncedEndpoints, event),
+    )
   }
 
   stop(): void {
     this.#retention.stop()
     this.#stopPodWatch?.()
     this.sharedServices.stop()
-  }
-
-  /** The part of the periodic resync for clusters that are not synced. @param pause keeps the resync within its time budget */
-  async resyncRemoved(pause: () => Promise<void> | undefined, onError: (error: unknown) => void): Promise<void> {
-    for (const slice of this.#context.host.informers.EndpointSlice.list()) {
-      await pause()
-      await removeForeignEndpoints(this.#context, slice).catch(onError)
-    }
   }
 
   run(work: LifecycleWork): Promise<void> {

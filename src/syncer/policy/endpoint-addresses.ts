@@ -14,7 +14,7 @@ import { formatAddress, maskAddress, parseAddress, parsePrefix } from '../../mac
 import type { KubeList, KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { Pod } from '../../machinery/types/generated/kinds.ts'
-import { identityOf } from '../identity.ts'
+import { identityOf, labels, MANAGED_BY_VALUE } from '../identity.ts'
 import type { NodeObject } from './partial-object.ts'
 
 export interface EndpointAddressPolicyOptions {
@@ -63,8 +63,7 @@ export class EndpointAddressPolicy {
   readonly #lookups = new Map<string, Map<string, Lookup>>()
   /** Cached until a node changes. */
   #nodeAddresses: NodeAddresses | undefined
-  /** The secondary addresses of the host's pods. */
-  #secondaryAddresses: { readonly at: number; readonly addresses: Promise<ReadonlySet<string>> } | undefined
+  #hostPods: { readonly at: number; readonly addresses: Promise<ReadonlySet<string>> } | undefined
 
   constructor(options: EndpointAddressPolicyOptions) {
     this.#options = options
@@ -122,8 +121,18 @@ export class EndpointAddressPolicy {
    * Classifies an address from the caches: '' for the tenant's own pod, a reason to reject it, or undefined if unknown.
    */
   #classifyFromCache(tenant: string, text: string): string | undefined {
-    const { pods, ranges } = this.#options
+    const byOwner = this.classifyByOwner(tenant, text)
+    if (byOwner !== undefined) return byOwner
     const { outside, allowed } = this.#outsideByTenant.get(tenant) ?? this.#outside
+    if (allowed.contains(extractEmbeddedIPv4(parseAddress(text)!.bytes))) return undefined
+    return outside.length === 0
+      ? 'the host administrator allows only your own pods (rule endpoints)'
+      : `the host administrator allows only your own pods and addresses in ${outside.join(', ')}`
+  }
+
+  /** Classifies an address like `#classifyFromCache`, without the rule `endpoints`, which only a synced tenant has. */
+  classifyByOwner(tenant: string, text: string): string | undefined {
+    const { pods, ranges } = this.#options
     const parsed = parseAddress(text)
     if (parsed === undefined) return 'it is not an IP address'
     // A gateway such as NAT64 translates some IPv6 addresses to the IPv4 address that they embed.
@@ -137,11 +146,7 @@ export class EndpointAddressPolicy {
     if (owners.length > 0) return owners.every((pod) => identityOf(pod)?.tenant === tenant) ? '' : FOREIGN_POD_MESSAGE
     if (nodeAddresses.podNetwork.contains(bytes))
       return 'it is in the pod network of the host cluster and is not one of your pods'
-    if (new CidrSet(ranges()).contains(bytes)) return 'it is in the Service CIDR of the host cluster'
-    if (allowed.contains(bytes)) return undefined
-    return outside.length === 0
-      ? 'the host administrator allows only your own pods (rule endpoints)'
-      : `the host administrator allows only your own pods and addresses in ${outside.join(', ')}`
+    return new CidrSet(ranges()).contains(bytes) ? 'it is in the Service CIDR of the host cluster' : undefined
   }
 
   /**
@@ -155,7 +160,8 @@ export class EndpointAddressPolicy {
     const pods = await client.list(resources.pods, { fieldSelector, resourceVersion: '0', limit: 1 })
     if (pods.items.length > 0) return FOREIGN_POD_MESSAGE
     const families = new Set(ranges().map((range) => range.includes(':')))
-    if (families.size > 1 && (await this.#getSecondaryAddresses()).has(address)) return FOREIGN_POD_MESSAGE
+    // The field selector matches only a pod's primary address.
+    if (families.size > 1 && (await this.getHostPodAddresses()).has(address)) return FOREIGN_POD_MESSAGE
     const labelSelector = 'kubernetes.io/service-name=kubernetes'
     const servers = await client
       .list(resources.endpointslices, { namespace: 'default', labelSelector })
@@ -169,30 +175,28 @@ export class EndpointAddressPolicy {
     return own.some((endpoint) => endpoint.addresses.includes(address)) ? HOST_MACHINE_MESSAGE : ''
   }
 
-  /**
-   * The field selector matches only a pod's primary address. On a dual-stack host all pods are listed, once for all
-   * tenants.
-   */
-  #getSecondaryAddresses(): Promise<ReadonlySet<string>> {
+  /** Returns the addresses of the pods that no tenant owns. No cache holds them, so they are listed, once for all tenants. */
+  getHostPodAddresses(): Promise<ReadonlySet<string>> {
     const { steady } = this.#options
-    if (this.#secondaryAddresses === undefined || steady() - this.#secondaryAddresses.at >= LOOKUP_TTL_MS) {
-      const others = { at: steady(), addresses: this.#listSecondaryAddresses() }
-      this.#secondaryAddresses = others
-      others.addresses.catch(() => {
-        if (this.#secondaryAddresses === others) this.#secondaryAddresses = undefined
+    if (this.#hostPods === undefined || steady() - this.#hostPods.at >= LOOKUP_TTL_MS) {
+      const listed = { at: steady(), addresses: this.#listHostPodAddresses() }
+      this.#hostPods = listed
+      listed.addresses.catch(() => {
+        if (this.#hostPods === listed) this.#hostPods = undefined
       })
     }
-    return this.#secondaryAddresses.addresses
+    return this.#hostPods.addresses
   }
 
-  async #listSecondaryAddresses(): Promise<ReadonlySet<string>> {
+  async #listHostPodAddresses(): Promise<ReadonlySet<string>> {
     const found = new Set<string>()
     for (let next: string | undefined = ''; next !== undefined;) {
       const { items, metadata }: KubeList = await this.#options.client.list(resources.pods, {
+        labelSelector: `${labels.managedBy}!=${MANAGED_BY_VALUE}`,
         limit: POD_PAGE_SIZE,
         ...(next !== '' && { continue: next }),
       })
-      for (const pod of items) for (const address of getPodAddresses(pod).slice(1)) found.add(address)
+      for (const address of items.flatMap(getPodAddresses)) found.add(address)
       next = metadata.continue || undefined
     }
     return found

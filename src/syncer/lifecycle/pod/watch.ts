@@ -13,7 +13,7 @@ import { isLegacyFormat } from '../../translate/last-applied.ts'
 import type { HookContext, WatchHooks } from '../hooks.ts'
 import { releasePendingSlot } from './pending-slots.ts'
 import { queueRenewals, type Projected } from '../projected/projected.ts'
-import { removeForeignEndpoints } from '../unsynced-endpoints.ts'
+import type { UnsyncedEndpoints } from '../unsynced-endpoints.ts'
 
 export function createWatchHooks(
   context: HookContext,
@@ -56,8 +56,11 @@ export function createWatchHooks(
 }
 
 /** The owner of a pod address decides which EndpointSlices may list it, so these are synced when the owner changes. */
-export function requeueEndpointSlices(context: HookContext, event: InformerEvent<Pod>): void {
-  const { host, queues, sessions } = context
+export function requeueEndpointSlices(
+  { host, queues, sessions }: HookContext,
+  unsynced: UnsyncedEndpoints,
+  event: InformerEvent<Pod>,
+): void {
   const now = event.type === 'delete' ? [] : getPodAddresses(event.object)
   const before = event.type === 'add' ? [] : getPodAddresses(event.type === 'update' ? event.old : event.object)
   if (equalJson(now, before)) return
@@ -71,8 +74,7 @@ export function requeueEndpointSlices(context: HookContext, event: InformerEvent
     for (const slice of host.listByAddress('EndpointSlice', address)) {
       const { tenant, namespace, name } = identityOf(slice) ?? { tenant: '', namespace: '', name: '' }
       requeue(sessions.get(tenant), namespace, name)
-      // The periodic resync repeats a failed removal, and reports it.
-      removeForeignEndpoints(context, slice).catch(() => undefined)
+      void unsynced.check(slice)
     }
   }
 }
