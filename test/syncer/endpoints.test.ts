@@ -153,6 +153,24 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.equal(await getHostEndpoints('far'), '')
     })
 
+    test('a resync removes an endpoint that has become a node, and restores it when the node is gone', async () => {
+      const address = '192.0.2.30'
+      const { syncer } = await host.manager()
+      const resyncUntil = (addresses) =>
+        eventually(
+          'the resync follows',
+          async () => (await syncer.scan(), (await getHostEndpoints('taken')) === addresses),
+        )
+      await tenant.client.create(resources.services, service('taken'), at)
+      await tenant.client.create(resources.endpointslices, slice('taken-1', 'taken', address), at)
+      await waitForEndpoints('taken', address)
+      const status = { addresses: [{ type: 'InternalIP', address }] }
+      await host.client.create(resources.nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'new' }, status })
+      await resyncUntil('')
+      await host.client.delete(resources.nodes, 'new')
+      await resyncUntil(address)
+    })
+
     test('deleting a Service removes its endpoints from the host', async () => {
       await tenant.client.delete(resources.services, 'legacy', at)
       await eventually('no EndpointSlice remains on the host', async () => {

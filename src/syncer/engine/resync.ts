@@ -2,6 +2,7 @@
 import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import { every, type Clock } from '../../client/clock.ts'
 import { TimeBudget } from '../../store/time-budget.ts'
+import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { HostWatch } from './host-watch.ts'
 import type { Host } from '../host/host.ts'
@@ -15,7 +16,7 @@ import type { Queues } from '../work/queues.ts'
 import { copiesCrds } from '../policy/host-rules.ts'
 import type { Session } from '../tenant/session.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
-import { listAddresses } from '../resources/translation.ts'
+import { listAddresses, translateToHost } from '../resources/translation.ts'
 
 /** Time budget of a resync in one event-loop tick, small enough not to delay other work. */
 const RESYNC_BUDGET_MS = 0.5
@@ -133,8 +134,17 @@ function findSyncDirection(
   const { uid } = object.metadata
   if (!session.shouldSync(kind, object)) return hostObject === undefined ? undefined : 'down'
   if (hostObject === undefined || identityOf(hostObject)!.uid !== uid) return 'down'
-  const addresses = listAddresses(session, kind, object)
-  if (addresses.length > 0 && session.isDue(addresses)) return 'down'
+  if (hasStaleAddresses(session, kind, object, hostObject)) return 'down'
   const update = session.kinds.of(kind).toTenant?.(object, hostObject, session)
   return update !== undefined && Object.keys(update).length > 0 ? 'up' : undefined
+}
+
+/** The owner of an address can change while both objects stay the same, for example when a node joins the host. */
+function hasStaleAddresses(session: Session, kind: SyncedKind, object: KubeObject, hostObject: KubeObject): boolean {
+  const addresses = listAddresses(session, kind, object)
+  if (addresses.length === 0) return false
+  if (session.isDue(addresses)) return true
+  const desired = translateToHost(session, kind, object, hostObject).object
+  const descriptor = session.kinds.of(kind)
+  return desired !== undefined && !equalJson(descriptor.addresses?.(desired), descriptor.addresses?.(hostObject))
 }

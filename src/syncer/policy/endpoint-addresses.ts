@@ -5,7 +5,7 @@
  * nodes.
  *
  * Each address is checked on the host before it is synced, again when a pod acquires or releases it, and every ten
- * minutes. A rejected address is not synced and causes an event.
+ * minutes. Each resync checks it against the caches. A rejected address is not synced and causes an event.
  */
 import { extractEmbeddedIPv4, createEgressPolicy } from '../../apiserver/dial/egress-policy.ts'
 import type { Client, Informer } from '../../client/contract.ts'
