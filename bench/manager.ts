@@ -21,6 +21,8 @@ const NODES = Number(process.argv[4] ?? 200)
 /** Milliseconds after which one-time startup work has finished. */
 const REST = 15_000
 const MINUTE = 60_000
+/** The idle collection follows a load within this time. Before it, a pod seems to need twice as much memory. */
+const COLLECTED_MS = 60_000
 const at = { namespace: 'tenantry' }
 /** The namespace of a tenant's objects. */
 const HOME = { namespace: 'default' }
@@ -80,7 +82,7 @@ try {
   try {
     await Promise.all(tenants.map((tenant) => tenant.create(resources.deployments, web())))
     await run(COUNT)
-    await pause(REST)
+    await pause(COLLECTED_MS)
     const used = await taken()
     // For each virtual cluster this program has read a Secret.
     each('firstUse', COUNT, rested, used, COUNT)
@@ -88,13 +90,12 @@ try {
     const body = { spec: { replicas: PODS } }
     await Promise.all(tenants.map((one) => one.patch(resources.deployments, 'web', { type: 'merge', body }, HOME)))
     await run(COUNT * PODS)
-    await pause(REST)
+    await pause(COLLECTED_MS)
     each('pod', COUNT * (PODS - 1), used, await taken(), 0)
+    publish({ name: 'Peak memory of the manager, while all pods start', value: readPeakMiB(), unit: 'MiB' })
   } finally {
     await Promise.all(tenants.map((tenant) => tenant.close()))
   }
-  // The manager writes usage to each VirtualCluster's status in sequence.
-  await pause(MINUTE)
   const busy = await taken()
 
   const { child: more } = await cli.start(`nodes --kubeconfig ${file} --nodes ${NODES}`)
@@ -123,16 +124,19 @@ try {
 /** @param own the number of this benchmark's own requests in between */
 function each(what: keyof typeof ITEMS, count: number, before: Taken, after: Taken, own: number): void {
   const name = ITEMS[what]
-  const most = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
   publish({
     name: MEMORY_FIGURES[what],
     value: ((after.memory - before.memory) * 1024) / count,
     unit: 'KiB',
-    comparison: `all together ${after.memory.toFixed(0)} MiB, at most ${most.toFixed(0)} MiB until then`,
+    comparison: `all together ${after.memory.toFixed(0)} MiB, at most ${readPeakMiB().toFixed(0)} MiB until then`,
   })
   report({ name: `${name}: CPU`, value: (after.cpu - before.cpu) / count, unit: 'ms' })
   publish({ name: `${name}: requests to the host`, value: (after.requests - before.requests - own) / count, unit: '' })
   report({ name: `${name}: read`, value: (after.read - before.read) / count, unit: 'KiB' })
+}
+
+function readPeakMiB(): number {
+  return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }
 
 async function connect(name: string): Promise<HttpsClient> {
