@@ -81,7 +81,7 @@ export const SECTIONS: readonly Section[] = [
     title: 'Manager',
     commands: ['bench/manager.ts'],
     method:
-      'The manager runs in its own process, with 200 virtual clusters and 4,000 pods. Memory is resident memory, for each item. It includes\nwhat the process allocates once, so larger installations need less for each. Plan with these figures.',
+      'The manager runs in its own process, with 200 virtual clusters and 4,000 pods. Memory is resident memory at rest, for each item. It includes\nwhat the process allocates once, so larger installations need less for each. Plan with these figures, and leave room for the peak. The garbage collection that returns memory after a load can pause an idle manager for over a second.',
   },
   {
     title: 'PostgreSQL store',
