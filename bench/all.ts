@@ -1,6 +1,6 @@
 /**
  * Runs the benchmarks of docs/reference/benchmarks.md, each in a process of its own, and writes that page. It needs an idle
- * machine, the prerequisites of a real node, and about three hours.
+ * machine, the prerequisites of a real node, and several hours.
  *
  * All sections run once, and then those with ratios run again. The figures are saved in figures.json after each section, and
  * an interrupted run continues, unless the sources or the machine have changed. A run whose control fails is not saved.
