@@ -34,6 +34,13 @@ class Loop {
     }
   }
 
+  /** Runs a step of one millisecond for a tenant with many tasks in flight. */
+  async workInBackground(id: string): Promise<void> {
+    const wait = this.timeSlicer.follow(id, 100)
+    if (wait !== undefined) await wait
+    this.now += 1
+  }
+
   /** Simulates one I/O poll and runs the work that it releases. Returns false if nothing is waiting. */
   async poll(): Promise<boolean> {
     await settle()
@@ -87,6 +94,22 @@ describe('TimeSlicer', () => {
     const urgent = loop.work('a', 3, 1, true).then(() => loop.now)
     while (await loop.poll());
     assert.equal(await urgent, 6)
+  })
+
+  test("a list does not wait for its tenant's backlog of background work", async () => {
+    const loop = new Loop(1)
+    for (let i = 0; i < 100; i++) void loop.workInBackground('a')
+    const list = loop.work('a', 3, 1).then(() => loop.now)
+    while (await loop.poll());
+    assert.equal(await list, 6)
+  })
+
+  test("background work does not wait for its tenant's backlog of requests", async () => {
+    const loop = new Loop(1)
+    for (let i = 0; i < 100; i++) void loop.work('a', 1, 1, i % 2 === 0)
+    const step = loop.workInBackground('a').then(() => loop.now)
+    while (await loop.poll());
+    assert.equal(await step, 5)
   })
 
   for (const urgent of [false, true])

@@ -91,23 +91,35 @@ const GRACE_SECONDS = 5
 /** Number of tracked tenants above which those with full grace are evicted. */
 const REMEMBERED = 256
 
+/** Requests are urgent or ordinary. The steps of controllers and of the syncer are background work. */
+type WorkKind = 'urgent' | 'ordinary' | 'background'
+
 interface Tenant {
   readonly id: string
   /** Milliseconds that the tenant has used and that no round has credited yet. */
   spent: number
   /** Milliseconds that the tenant has used in this round. */
   used: number
-  readonly urgent: Line
-  readonly ordinary: Line
+  readonly lines: Readonly<Record<WorkKind, Line>>
   /** Whether the work that was resumed last was urgent. */
   wasUrgent: boolean
+  /** Whether the non-urgent work that was resumed last was ordinary. */
+  wasOrdinary: boolean
 }
 
-/** The two lines alternate, because all single-object requests of an administrator are urgent, and would starve lists. */
+/**
+ * Urgent work gets every other turn, and the other two lines alternate in the rest. Lists and watches would otherwise
+ * starve: all single-object requests of an administrator are urgent, and a Deployment queues steps for all of its pods.
+ */
 function takeWaiter(tenant: Tenant): () => void {
-  tenant.wasUrgent = tenant.urgent.length > 0 && !(tenant.wasUrgent && tenant.ordinary.length > 0)
-  return (tenant.wasUrgent ? tenant.urgent : tenant.ordinary).shift()!
+  const { urgent, ordinary, background } = tenant.lines
+  tenant.wasUrgent = urgent.length > 0 && !(tenant.wasUrgent && countNonUrgent(tenant) > 0)
+  if (tenant.wasUrgent) return urgent.shift()!
+  tenant.wasOrdinary = ordinary.length > 0 && !(tenant.wasOrdinary && background.length > 0)
+  return (tenant.wasOrdinary ? ordinary : background).shift()!
 }
+
+const countNonUrgent = ({ lines }: Tenant): number => lines.ordinary.length + lines.background.length
 
 export class TimeSlicer {
   readonly #alone: number
@@ -175,10 +187,10 @@ export class TimeSlicer {
     if (!this.#open) this.#start()
     const now = this.#clock()
     this.#meet(id, now)
-    return this.#requestSlice(id, urgent, now)
+    return this.#requestSlice(id, urgent ? 'urgent' : 'ordinary', now)
   }
 
-  #requestSlice(id: string, urgent: boolean, now: number): Promise<void> | undefined {
+  #requestSlice(id: string, kind: WorkKind, now: number): Promise<void> | undefined {
     const tenant = this.#tenant(id)
     // Resumed work keeps its turn until the slice ends. A scan would otherwise take one short step per pass of the queue.
     const hasTurn = this.#user === tenant && this.#until !== Infinity
@@ -187,17 +199,17 @@ export class TimeSlicer {
       this.#ending = true
       this.#behind(this.#end)
     }
-    const first = hasTurn || (tenant.urgent.length === 0 && (urgent || tenant.ordinary.length === 0))
+    const first = hasTurn || (tenant.lines.urgent.length === 0 && (kind === 'urgent' || countNonUrgent(tenant) === 0))
     // Forgiven time is not charged, but it still counts towards the slice, so that I/O polls are not delayed.
     if (first && this.#mayRun(tenant, now) && tenant.used < this.#slice && now < this.#until) {
       this.#user = tenant
       this.#onTurn?.(id)
       return undefined
     }
-    if (tenant.ordinary.length >= MANY_WAITING) this.#markBusy(id, now)
+    if (countNonUrgent(tenant) >= MANY_WAITING) this.#markBusy(id, now)
     this.#waiting++
     this.#row.add(tenant)
-    return new Promise((resolve) => (urgent ? tenant.urgent : tenant.ordinary).push(resolve))
+    return new Promise((resolve) => tenant.lines[kind].push(resolve))
   }
 
   /**
@@ -214,7 +226,7 @@ export class TimeSlicer {
     else if (this.reserve(id)) return this.#enterLightStep(id)
     this.#together = now + TOGETHER
     if (!this.#open) this.#start()
-    return this.#requestSlice(id, false, this.#clock())
+    return this.#requestSlice(id, 'background', this.#clock())
   }
 
   #enterLightStep(id: string): Promise<void> | undefined {
@@ -261,7 +273,8 @@ export class TimeSlicer {
   #tenant(id: string): Tenant {
     let tenant = this.#tenants.get(id)
     if (tenant === undefined) {
-      tenant = { id, spent: 0, used: 0, urgent: new Line(), ordinary: new Line(), wasUrgent: false }
+      const lines = { urgent: new Line(), ordinary: new Line(), background: new Line() }
+      tenant = { id, spent: 0, used: 0, lines, wasUrgent: false, wasOrdinary: false }
       this.#tenants.set(id, tenant)
     }
     return tenant
@@ -372,7 +385,7 @@ export class TimeSlicer {
     takeWaiter(next)()
     // Move the tenant to the end of the round-robin order.
     this.#row.delete(next)
-    if (next.urgent.length + next.ordinary.length > 0) this.#row.add(next)
+    if (next.lines.urgent.length + countNonUrgent(next) > 0) this.#row.add(next)
     this.#behind(this.#step)
   }
 
