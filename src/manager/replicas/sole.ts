@@ -75,7 +75,7 @@ export class SoleManager implements Coordinator {
 
   async join(candidate: Candidate, signal: AbortSignal): Promise<void> {
     await this.leadership.acquire(candidate, signal)
-    this.registry.attach(await this.#store.open(REGISTRY_KEYSPACE))
+    await this.registry.attach(await this.#store.open(REGISTRY_KEYSPACE))
     this.ports.router.open()
   }
 

@@ -1,6 +1,7 @@
 /** The entries behind the state registry. */
+import { forEachInBatches } from '../../client/batches.ts'
 import { ownBytes } from '../../store/bytes.ts'
-import type { Range, Write } from '../../store/contract.ts'
+import type { Entry, Range, Write } from '../../store/contract.ts'
 
 /** Keys with their new values. An undefined value deletes the key, if it exists. */
 export type EntryChanges = readonly (readonly [key: string, value: string | undefined])[]
@@ -25,25 +26,47 @@ export interface RegistryEntries {
 }
 
 const NOTHING = { bytes: Buffer.alloc(0) }
+const ENTRIES_PER_TICK = 1000
+
+/** Like `entries.follow`, but spreads the existing entries across ticks. Resolves when the listener has caught up. */
+export async function followInBatches(
+  entries: RegistryEntries,
+  listener: EntryListener,
+  prefixes: readonly string[],
+): Promise<void> {
+  let backlog: Parameters<EntryListener>[] | undefined = []
+  entries.follow((...change) => (backlog === undefined ? listener(...change) : backlog.push(change)), ...prefixes)
+  while (backlog.length > 0)
+    await forEachInBatches(backlog.splice(0), (change) => listener(...change), ENTRIES_PER_TICK)
+  backlog = undefined
+}
+
+function listOldestFirst(range: Range | undefined, prefixes: readonly string[]): Entry[] {
+  const entries = (prefixes.length > 0 ? prefixes : ['']).flatMap((prefix) => range?.list(prefix).entries ?? [])
+  return entries.toSorted((a, b) => a.revision - b.revision)
+}
 
 /** The entries of a keyspace that only this process writes. */
 export class KeyspaceEntries implements RegistryEntries {
   #range: Range | undefined
   readonly #followers: { readonly listener: EntryListener; readonly prefixes: string[] }[] = []
 
-  /** @param range @default there are no entries until {@link attach} is called */
+  /** @param range @default there are no entries until {@link attach} has resolved */
   constructor(range?: Range) {
     this.#range = range
   }
 
-  attach(range: Range): void {
+  /** Nothing can be read or written until the followers have all entries. */
+  async attach(range: Range): Promise<void> {
+    for (const { listener, prefixes } of this.#followers) {
+      const replay = ({ key, bytes }: Entry): void => listener(key, bytes.toString())
+      await forEachInBatches(listOldestFirst(range, prefixes), replay, ENTRIES_PER_TICK)
+    }
     this.#range = range
-    for (const { listener, prefixes } of this.#followers.splice(0)) this.follow(listener, ...prefixes)
   }
 
   follow(listener: EntryListener, ...prefixes: string[]): void {
-    const entries = (prefixes.length > 0 ? prefixes : ['']).flatMap((prefix) => this.#range?.list(prefix).entries ?? [])
-    for (const { key, bytes } of entries.toSorted((a, b) => a.revision - b.revision)) listener(key, bytes.toString())
+    for (const { key, bytes } of listOldestFirst(this.#range, prefixes)) listener(key, bytes.toString())
     this.#followers.push({ listener, prefixes })
   }
 

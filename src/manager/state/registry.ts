@@ -9,7 +9,7 @@ import type { Informer } from '../../client/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { getUid, toStateId, type StateId } from '../api/ids.ts'
 import { identify, type IdentifiedState } from './identify.ts'
-import type { RegistryEntries } from './registry-entries.ts'
+import { followInBatches, type RegistryEntries } from './registry-entries.ts'
 import { STATE_ANNOTATION, type VirtualCluster, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { createDataId } from './data-ids.ts'
@@ -84,9 +84,12 @@ export class StateRegistry {
   readonly #leftovers = new Map<StateId, string | undefined>()
 
   private constructor(options: StateRegistryOptions) {
-    const { entries, onHost } = options
     this.#options = options
-    entries.follow((key, value) => this.#apply(key, value), ...PREFIXES)
+  }
+
+  async #load(): Promise<void> {
+    const { entries, onHost } = this.#options
+    await followInBatches(entries, (key, value) => this.#apply(key, value), PREFIXES)
     for (const [label, owners] of onHost) {
       const id = toStateId(label)
       if (this.#deleted.has(id)) this.#leftovers.set(id, owners.values().next().value)
@@ -98,8 +101,8 @@ export class StateRegistry {
 
   static async open(options: StateRegistryOptions): Promise<StateRegistry> {
     const registry = new StateRegistry(options)
+    await registry.#load()
     await registry.loadStoredIds()
-    // The constructor has read an entry for each virtual cluster, so this pass gets another tick.
     options.virtualClusters.addIndex('uid', (object) => [object.metadata.uid!])
     return registry
   }
