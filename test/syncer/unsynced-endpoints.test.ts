@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { JumpingClock } from '../../src/client/clock-fixture.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { resources } from '../../src/index.ts'
 import { IDLE_MS } from '../../src/manager/memory/unloader.ts'
 import { Host } from '../../src/syncer/host/host.ts'
@@ -21,7 +22,9 @@ for (const [state, phase, spec] of [
     // The client checks certificates against the real time, so the jumps must not pass it.
     const clock = new JumpingClock(Date.now() - 365 * 86_400_000)
     await using host = await ManagedHost.start()
-    await using running = await host.manager('state', { clock, leaseSeconds: 2_000_000 })
+    const warnings = []
+    const log = { ...silentLog, warn: (message) => warnings.push(message) }
+    await using running = await host.manager('state', { clock, log, leaseSeconds: 2_000_000 })
     const { syncer } = running.manager
     await host.create('acme')
     await host.phase('acme', 'Running')
@@ -67,6 +70,7 @@ for (const [state, phase, spec] of [
     await eventually('the pod is no endpoint', () => isRemoved(OF_POD))
     assert.deepEqual(await readAddresses(), [OUTSIDE])
     assert.equal(readFailures(), '1')
+    assert.match(warnings.join('\n'), /cannot check the host EndpointSlice \S+\/db\S+ of/)
     assert.ok(await isResting())
   })
 }

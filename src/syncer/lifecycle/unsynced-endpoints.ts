@@ -50,7 +50,7 @@ export class UnsyncedEndpoints {
         return reason === undefined ? hostPods?.has(address) === true : reason !== ''
       })
     } catch (error) {
-      this.#fail(error)
+      this.#fail(`check the host EndpointSlice ${slice.metadata.namespace!}/${slice.metadata.name!}`, error)
     }
   }
 
@@ -60,7 +60,9 @@ export class UnsyncedEndpoints {
     for (const slice of this.#host.informers.EndpointSlice.list()) {
       await pause()
       if (this.#findUnsyncedTenant(slice) === undefined || listEndpoints(slice).length === 0) continue
-      hostPods ??= this.#policy.getHostPodAddresses().catch((error: unknown) => this.#fail(error))
+      hostPods ??= this.#policy
+        .getHostPodAddresses()
+        .catch((error: unknown) => this.#fail("list the host's pods to check the endpoints", error))
       await this.check(slice, await hostPods)
     }
   }
@@ -70,12 +72,9 @@ export class UnsyncedEndpoints {
     return tenant === undefined || this.#sessions.has(tenant) ? undefined : tenant
   }
 
-  #fail(error: unknown): undefined {
+  #fail(action: string, error: unknown): undefined {
     this.#failures++
-    this.#logError(
-      'cannot check the endpoints of a virtual cluster that is not synced; the next resync tries again',
-      error,
-    )
+    this.#logError(`cannot ${action} of a virtual cluster that is not synced; the next resync tries again`, error)
   }
 }
 
