@@ -1,6 +1,6 @@
 /**
- * Returns memory to the operating system after a load. V8 keeps the heap that a burst of requests needed and collects
- * only when it needs more, so an idle process would otherwise hold twice its working set forever.
+ * Returns memory to the operating system after a load. V8's own memory reducer has shorter pauses, but it can wait for
+ * 100 seconds and returns less.
  *
  * The process has at most one timer for this, and only after requests.
  */
@@ -13,7 +13,7 @@ import { collectGarbage, exposeGc } from '../../store/garbage.ts'
 const CHECK_INTERVAL_MS = 5000
 /** The number of requests between two checks that counts as a load. */
 const LOAD_REQUESTS = 200
-/** Below this event-loop utilization the process is idle, so a collection delays no request. */
+/** Below this event-loop utilization the process is idle, so a collection delays few requests. */
 const IDLE_UTILIZATION = 0.05
 /** The unused heap that is worth a collection. */
 const MIN_RECLAIM_BYTES = 24 << 20
