@@ -3,7 +3,7 @@
  */
 import type { Client, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
-import { sameTemplate } from '../../controllers/deployment/controller.ts'
+import { sameTemplate } from '../../controllers/deployment/rollout.ts'
 import { controllerOf } from '../../controllers/meta.ts'
 import { isTerminal } from '../../controllers/pods.ts'
 import { workloads } from '../../controllers/resources.ts'

@@ -16,6 +16,7 @@ import {
 } from '../../../machinery/field.ts'
 import { DecodedSizeError } from '../../../machinery/codec/decoded-size.ts'
 import { MAX_EXPRESSION_CHARACTERS } from '../../../machinery/kinds/admissionregistration/limits.ts'
+import { dropNulls, findShapeProblem } from './shape.ts'
 
 interface ClaimOrExpression {
   readonly claim?: string
@@ -71,7 +72,6 @@ export class AuthenticationConfigError extends Error {
 
 /** Limits on tenant-supplied configurations. Only the first also exists upstream. */
 const MAX_JWT = 64
-const MAX_ITEMS = 256
 const MAX_EXPRESSION = 16 * 1024
 
 /** Parses and validates a configuration file, including its kind. @throws AuthenticationConfigError */
@@ -102,76 +102,14 @@ export function readAuthentication(
  * @throws AuthenticationConfigError with upstream's message for each field
  */
 export function checkAuthentication(value: unknown, disallowedIssuers: readonly string[] = []): CheckedAuthentication {
-  const shape = shapeProblem(value)
+  const shape = findShapeProblem(value)
   if (shape !== undefined) throw new AuthenticationConfigError(shape)
-  const config = withoutNulls(value ?? {}) as AuthenticationConfig
+  const config = dropNulls(value ?? {}) as AuthenticationConfig
   const check = new Check(disallowedIssuers)
   check.config(config)
   const message = describeFileErrors(check.problems)
   if (message !== undefined) throw new AuthenticationConfigError(message)
   return { config, programs: check.programs }
-}
-
-/** As Go decodes null: a field without a value is absent, and a list item without one is its type's zero value. */
-function withoutNulls(value: unknown, shape: Shape = SHAPE): unknown {
-  if (value === null) return shape === TEXT ? '' : {}
-  if (Array.isArray(value)) return value.map((item) => withoutNulls(item, (shape as readonly [Shape])[0]))
-  if (!isObject(value)) return value
-  const fields = Object.entries(value).filter(([, part]) => part !== null)
-  return Object.fromEntries(
-    fields.map(([name, part]) => [name, withoutNulls(part, (shape as Record<string, Shape>)[name])]),
-  )
-}
-
-const TEXT = 'text'
-const FLAG = 'flag'
-type Shape = typeof TEXT | typeof FLAG | readonly [Shape] | { readonly [field: string]: Shape }
-
-const PREFIXED = { claim: TEXT, expression: TEXT, prefix: TEXT } as const
-const SHAPE: Shape = {
-  jwt: [
-    {
-      issuer: {
-        url: TEXT,
-        discoveryURL: TEXT,
-        certificateAuthority: TEXT,
-        audiences: [TEXT],
-        audienceMatchPolicy: TEXT,
-        egressSelectorType: TEXT,
-      },
-      claimValidationRules: [{ claim: TEXT, requiredValue: TEXT, expression: TEXT, message: TEXT }],
-      claimMappings: {
-        username: PREFIXED,
-        groups: PREFIXED,
-        uid: { claim: TEXT, expression: TEXT },
-        extra: [{ key: TEXT, valueExpression: TEXT }],
-      },
-      userValidationRules: [{ expression: TEXT, message: TEXT }],
-    },
-  ],
-  anonymous: { enabled: FLAG, conditions: [{ path: TEXT }] },
-}
-
-/** Reports a wrong type or an unknown field like Go's strict decoder. Returns undefined if the shape is valid. */
-function shapeProblem(value: unknown, shape: Shape = SHAPE, path = ''): string | undefined {
-  if (value === undefined || value === null) return undefined
-  if (shape === TEXT) return typeof value === 'string' ? undefined : `${path}: must be a string`
-  if (shape === FLAG) return typeof value === 'boolean' ? undefined : `${path}: must be a boolean`
-  if (Array.isArray(shape)) {
-    if (!Array.isArray(value)) return `${path}: must be a list`
-    if (value.length > MAX_ITEMS) return `${path}: must have at most ${MAX_ITEMS} items`
-    return value
-      .map((item, i) => shapeProblem(item, shape[0] as Shape, index(path, i)))
-      .find((found) => found !== undefined)
-  }
-  if (!isObject(value)) return `${path === '' ? 'the configuration' : path}: must be an object`
-  for (const [name, part] of Object.entries(value)) {
-    if (!Object.hasOwn(shape as object, name))
-      return `strict decoding error: unknown field ${JSON.stringify(child(path, name))}`
-    const problem = shapeProblem(part, (shape as Record<string, Shape>)[name]!, child(path, name))
-    if (problem !== undefined) return problem
-  }
-  return undefined
 }
 
 const STRINGS: CelType = { kind: 'list', item: { kind: 'string' } }
