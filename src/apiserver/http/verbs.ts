@@ -48,7 +48,7 @@ export interface Request {
 }
 
 export const MAX_BODY_BYTES = 3 * 1024 * 1024
-const WATCH_BUFFER = 8 * 1024 * 1024
+const WATCH_BUFFER_BYTES = 8 * 1024 * 1024
 
 /** Serves a resource request. @throws StatusError */
 export async function serveResource(request: Request): Promise<void> {
@@ -365,7 +365,7 @@ async function watch(request: Request, target: Target): Promise<void> {
       options: selector === '' ? parameters : { ...parameters, fieldSelector: selector },
       negotiated,
       include: negotiated.as === 'Table' ? includeObject(query) : 'Metadata',
-      limit: options.watchBuffer ?? WATCH_BUFFER,
+      limit: options.watchBuffer ?? WATCH_BUFFER_BYTES,
       seat: reply.seat,
       ...(options.metrics !== undefined && {
         count: options.metrics.watches.of(target.resource.info, reply.route!.where[3]!),

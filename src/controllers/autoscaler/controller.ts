@@ -44,7 +44,7 @@ export function horizontalPodAutoscaling(options: AutoscalerOptions = {}): (cont
 }
 
 /** A failure that has already been reported and is retried in the next reconcile. */
-class Postponed extends Error {}
+class PostponedError extends Error {}
 
 class AutoscalerController implements Controller {
   readonly name = 'horizontalpodautoscaler'
@@ -104,7 +104,7 @@ class AutoscalerController implements Controller {
     try {
       await this.#scale(key, pass)
     } catch (error) {
-      if (!(error instanceof Postponed)) throw error
+      if (!(error instanceof PostponedError)) throw error
       this.#context.log.debug('not scaled', { autoscaler: key, error: error.message })
     }
     await this.#writeStatus(pass)
@@ -181,7 +181,7 @@ class AutoscalerController implements Controller {
       pass.event('Warning', 'FailedGetScale', text)
       const conditionMessage = `the HPA controller was unable to get the target's current scale: ${text}`
       pass.condition('AbleToScale', 'False', 'FailedGetScale', conditionMessage)
-      throw new Postponed(text)
+      throw new PostponedError(text)
     }
   }
 
@@ -225,7 +225,7 @@ class AutoscalerController implements Controller {
       const count = `${failures.length} invalid out of ${metrics.length}`
       const text = `invalid metrics (${count}), first error is: ${first.message}`
       pass.event('Warning', 'FailedComputeMetricsReplicas', text)
-      throw new Postponed(text)
+      throw new PostponedError(text)
     }
     // There is at least one metric.
     const text = `the HPA was able to successfully calculate a replica count from ${best!.metric}`
@@ -240,7 +240,7 @@ class AutoscalerController implements Controller {
       pass.event('Warning', event, message)
       pass.condition('ScalingActive', 'False', reason, conditionMessage)
       pass.event('Warning', 'FailedComputeMetricsReplicas', message)
-      throw new Postponed(message)
+      throw new PostponedError(message)
     }
     if (text === '') {
       const conditionMessage = "the HPA target's scale is missing a selector"
@@ -293,7 +293,7 @@ class AutoscalerController implements Controller {
         pass.event('Warning', 'FailedRescale', `New size: ${replicas}; reason: ${why}; error: ${text}`)
         const conditionMessage = `the HPA controller was unable to update the target scale: ${text}`
         pass.condition('AbleToScale', 'False', 'FailedUpdateScale', conditionMessage)
-        throw new Postponed(text)
+        throw new PostponedError(text)
       }
     }
     const text = `the HPA controller was able to update the target scale to ${replicas}`

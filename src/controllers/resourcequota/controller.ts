@@ -22,7 +22,7 @@ import { createRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
 
 /** Milliseconds between periodic recomputations, which catch usage that changes without a write. */
-const RESYNC = 5 * 60_000
+const RESYNC_MS = 5 * 60_000
 /**
  * Milliseconds after a status write in which new objects trigger a recomputation. They may have been admitted before
  * the quota took effect, or charged to a status that was overwritten.
@@ -75,7 +75,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
       const { namespace, name } = splitKey(key)
       const quota = quotas.get(namespace, name)
       if (quota === undefined || isMirroredFromHost(quota)) return
-      context.enqueue(key, RESYNC)
+      context.enqueue(key, RESYNC_MS)
       const hard = quota.spec?.hard ?? {}
       if (!sameValue(quota.status?.hard ?? {}, hard)) settling.set(key, context.steady())
       const used = await usedOf(quota, Object.keys(hard))

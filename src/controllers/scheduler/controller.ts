@@ -41,9 +41,9 @@ export interface SchedulerOptions {
 const SCHEDULE = 'schedule'
 const VOLUMES = 'volumes'
 /** Milliseconds for which a pod's node stays reserved while its volumes are bound or provisioned. */
-const VOLUME_TIMEOUT = 600_000
+const VOLUME_TIMEOUT_MS = 600_000
 /** Milliseconds of scheduling before yielding to other work. */
-const SLICE = 5
+const SLICE_MS = 5
 
 export function scheduler(options: SchedulerOptions = {}): ControllerFactory {
   return (context) => new Scheduler(context, options)
@@ -228,12 +228,12 @@ class Scheduler implements Controller {
     if (key !== SCHEDULE) return this.#bindAgain(key)
     const more = this.#line.bringBack(this.#context.steady())
     if (more !== undefined) this.#context.enqueue(SCHEDULE, more)
-    let sliceEnd = performance.now() + SLICE
+    let sliceEnd = performance.now() + SLICE_MS
     for (const { pod } of this.#line.inOrder()) {
       const uid = pod.metadata.uid!
       if (performance.now() > sliceEnd) {
         await new Promise((resolve) => setImmediate(resolve))
-        sliceEnd = performance.now() + SLICE
+        sliceEnd = performance.now() + SLICE_MS
         if (this.#context.signal.aborted) return
       }
       if (this.#inFlight.size >= this.#bindings) await Promise.race(this.#inFlight)
@@ -290,7 +290,7 @@ class Scheduler implements Controller {
       throw error
     }
     if (!this.#assumed.has(uid!)) return
-    this.#awaiting.set(uid!, { waiting, state, until: this.#context.steady() + VOLUME_TIMEOUT })
+    this.#awaiting.set(uid!, { waiting, state, until: this.#context.steady() + VOLUME_TIMEOUT_MS })
     this.#context.enqueue(VOLUMES)
   }
 

@@ -50,32 +50,33 @@ const MACROS: ReadonlyMap<string, string> = new Map([
   ['@hourly', '0 * * * *'],
 ])
 
-class Problem extends Error {}
+class ScheduleSyntaxError extends Error {}
 
 export function parseSchedule(text: string): Parsed {
   try {
     return { schedule: read(text) }
   } catch (error) {
-    if (error instanceof Problem) return { problem: error.message }
+    if (error instanceof ScheduleSyntaxError) return { problem: error.message }
     throw error
   }
 }
 
 function read(text: string): Schedule {
-  if (text === '') throw new Problem('empty spec string')
+  if (text === '') throw new ScheduleSyntaxError('empty spec string')
   const zoned = /^(?:CRON_)?TZ=([^ ]*)(?: +(.*))?$/s.exec(text)
   if (zoned !== null) {
     const [, zone = '', rest] = zoned
-    if (rest === undefined) throw new Problem('invalid schedule format: a schedule must follow the time zone')
+    if (rest === undefined)
+      throw new ScheduleSyntaxError('invalid schedule format: a schedule must follow the time zone')
     const schedule = read(rest)
     return 'fields' in schedule ? { fields: { ...schedule.fields, zone } } : schedule
   }
   if (text.startsWith('@every ')) return { every: every(text) }
   const macro = MACROS.get(text)
-  if (macro === undefined && text.startsWith('@')) throw new Problem(`unrecognized descriptor: ${text}`)
+  if (macro === undefined && text.startsWith('@')) throw new ScheduleSyntaxError(`unrecognized descriptor: ${text}`)
   const parts = (macro ?? text).split(/\s+/).filter((part) => part !== '')
   if (parts.length !== 5) {
-    throw new Problem(`expected exactly 5 fields, found ${parts.length}: [${parts.join(' ')}]`)
+    throw new ScheduleSyntaxError(`expected exactly 5 fields, found ${parts.length}: [${parts.join(' ')}]`)
   }
   const [minute = '', hour = '', day = '', month = '', weekday = ''] = parts
   return {
@@ -101,16 +102,17 @@ function range(text: string, bounds: Bounds, numbers: Set<number>): boolean {
   const [span = '', stepText, ...more] = text.split('/')
   const ends = span.split('-')
   const star = ends[0] === '*' || ends[0] === '?'
-  if (!star && ends.length > 2) throw new Problem(`too many hyphens: ${text}`)
+  if (!star && ends.length > 2) throw new ScheduleSyntaxError(`too many hyphens: ${text}`)
   const start = star ? bounds.min : numberOrName(ends[0]!, bounds)
   let end = star ? bounds.max : ends[1] === undefined ? start : numberOrName(ends[1], bounds)
-  if (more.length > 0) throw new Problem(`too many slashes: ${text}`)
+  if (more.length > 0) throw new ScheduleSyntaxError(`too many slashes: ${text}`)
   const step = stepText === undefined ? 1 : number(stepText)
   if (stepText !== undefined && ends.length === 1) end = bounds.max
-  if (start < bounds.min) throw new Problem(`beginning of range (${start}) below minimum (${bounds.min}): ${text}`)
-  if (end > bounds.max) throw new Problem(`end of range (${end}) above maximum (${bounds.max}): ${text}`)
-  if (start > end) throw new Problem(`beginning of range (${start}) beyond end of range (${end}): ${text}`)
-  if (step === 0) throw new Problem(`step of range should be a positive number: ${text}`)
+  if (start < bounds.min)
+    throw new ScheduleSyntaxError(`beginning of range (${start}) below minimum (${bounds.min}): ${text}`)
+  if (end > bounds.max) throw new ScheduleSyntaxError(`end of range (${end}) above maximum (${bounds.max}): ${text}`)
+  if (start > end) throw new ScheduleSyntaxError(`beginning of range (${start}) beyond end of range (${end}): ${text}`)
+  if (step === 0) throw new ScheduleSyntaxError(`step of range should be a positive number: ${text}`)
   for (let i = start; i <= end; i += step) numbers.add(i)
   return star && step === 1
 }
@@ -122,15 +124,17 @@ function numberOrName(text: string, { min, names }: Bounds): number {
 
 function number(text: string): number {
   if (!/^[+-]?[0-9]+$/.test(text)) {
-    throw new Problem(`failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`)
+    throw new ScheduleSyntaxError(
+      `failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`,
+    )
   }
   const value = Number(text)
   if (!Number.isSafeInteger(value)) {
-    throw new Problem(
+    throw new ScheduleSyntaxError(
       `failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: value out of range`,
     )
   }
-  if (value < 0) throw new Problem(`negative number (${value}) not allowed: ${text}`)
+  if (value < 0) throw new ScheduleSyntaxError(`negative number (${value}) not allowed: ${text}`)
   return value
 }
 
@@ -158,7 +162,9 @@ function every(text: string): number {
     rest = rest.slice(match[0].length)
   }
   if (unsigned === '' || (rest !== '' && unsigned !== '0')) {
-    throw new Problem(`failed to parse duration ${text}: time: invalid duration ${JSON.stringify(duration)}`)
+    throw new ScheduleSyntaxError(
+      `failed to parse duration ${text}: time: invalid duration ${JSON.stringify(duration)}`,
+    )
   }
   return duration.startsWith('-') ? 1000 : Math.max(1000, Math.floor(total / 1000) * 1000)
 }

@@ -39,10 +39,10 @@ function viewsOf(custom: CustomResource): WeakMap<Entry, Entry> {
 }
 
 /** A view that needs a webhook was read before its conversion was awaited. This is a bug, never an API error. */
-class NotConverted extends Error {
+class NotConvertedError extends Error {
   constructor(entry: Entry) {
     super(`${entry.key} at ${entry.revision} has not been converted`)
-    this.name = 'NotConverted'
+    this.name = 'NotConvertedError'
   }
 }
 
@@ -64,7 +64,7 @@ export function customView(entry: Entry, served: ServedResource, custom: CustomR
   if (version === served.info.version && !custom.mayDiffer(entry)) return entry
   if (version !== served.info.version && custom.conversion !== undefined) {
     const result = findWebhookView(custom, entry)
-    if (result === undefined) throw new NotConverted(entry)
+    if (result === undefined) throw new NotConvertedError(entry)
     return result
   }
   const known = viewsOf(custom)

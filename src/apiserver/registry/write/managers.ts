@@ -58,7 +58,7 @@ export function emptyOf(resource: ServedResource): KubeObject {
 }
 
 /** An object that a webhook must convert before the work can continue. */
-class Unconverted extends Error {
+class UnconvertedError extends Error {
   readonly object: KubeObject
   readonly apiVersion: string
   readonly key: string
@@ -112,7 +112,7 @@ export function inVersions<T>(
       if (bare || object.apiVersion === apiVersion) return { object: convert(object, apiVersion), schema, apiVersion }
       const key = `${apiVersion} ${JSON.stringify(object)}`
       const known = converted.get(key)
-      if (known === undefined) throw new Unconverted(object, apiVersion, key)
+      if (known === undefined) throw new UnconvertedError(object, apiVersion, key)
       return { object: known, schema, apiVersion }
     },
   }
@@ -120,7 +120,7 @@ export function inVersions<T>(
     try {
       return work(versions)
     } catch (error) {
-      if (!(error instanceof Unconverted) || left === 0) throw error
+      if (!(error instanceof UnconvertedError) || left === 0) throw error
       return convertObject(error.object, custom, error.apiVersion).then((object) => {
         custom.family.get(parseApiVersion(error.apiVersion)?.version ?? '')?.prune(object)
         converted.set(error.key, object)

@@ -45,7 +45,7 @@ const PRODUCTS: ReadonlyMap<TokenType, string> = new Map([
 /** Tokens that may follow a closing bracket in any context. */
 const FOLLOWS: ReadonlySet<TokenType> = new Set('== != in < <= >= > && || [ . - ? + * / %'.split(' '))
 
-class SyntaxProblem extends Error {
+class CelSyntaxError extends Error {
   readonly pos: number
   constructor(pos: number, message: string) {
     super(message)
@@ -73,7 +73,7 @@ export function* parseInSteps(text: string, macros: ReadonlyMap<string, Macro>):
     if (tokens.length > LONG) yield undefined
     return issues.length === 0 ? { ok: true, expr, source } : { ok: false, issues, source }
   } catch (error) {
-    if (!(error instanceof SyntaxProblem)) throw error
+    if (!(error instanceof CelSyntaxError)) throw error
     return { ok: false, issues: [...issues, { pos: error.pos, message: error.message }], source }
   }
 }
@@ -112,11 +112,11 @@ class Parser {
   }
 
   #fail(message: string): never {
-    throw new SyntaxProblem(this.#token.pos, `Syntax error: ${message}`)
+    throw new CelSyntaxError(this.#token.pos, `Syntax error: ${message}`)
   }
 
   #deep(depth: number): void {
-    if (depth > MAX_DEPTH) throw new SyntaxProblem(-1, `expression recursion limit exceeded: ${MAX_DEPTH}`)
+    if (depth > MAX_DEPTH) throw new CelSyntaxError(-1, `expression recursion limit exceeded: ${MAX_DEPTH}`)
   }
 
   /**
@@ -150,7 +150,7 @@ class Parser {
           : `mismatched input '${quote(this.#token)}' expecting <EOF>`,
       )
     }
-    if (this.#deepest > MAX_DEPTH) throw new SyntaxProblem(-1, 'max recursion depth exceeded')
+    if (this.#deepest > MAX_DEPTH) throw new CelSyntaxError(-1, 'max recursion depth exceeded')
     return expr
   }
 
