@@ -191,6 +191,26 @@ suite('explain', () => {
     assert.deepEqual((await of('svc/lb')).holds, ['the virtual cluster has not provisioned a load balancer yet'])
   })
 
+  test('explain leads from Endpoints to their Service, and shows its rejected addresses', async () => {
+    const ip = (await tenant.get(resources.services, 'kubernetes', at)).spec.clusterIP
+    const ports = [{ port: 5432 }]
+    for (const name of ['db', 'other'])
+      await tenant.create(resources.services, { metadata: { name }, spec: { ports } }, at)
+    await tenant.create(
+      resources.endpoints,
+      { metadata: { name: 'db' }, subsets: [{ addresses: [{ ip }], ports }] },
+      at,
+    )
+    const warning = await eventually(
+      'the Service has a warning',
+      async () => (await explained('svc/db --cluster acme')).told[0],
+    )
+    assert.match(warning, new RegExp(`^EndpointSlice db-\\w+: .*${ip}.*Service CIDR`))
+    assert.deepEqual((await explained('svc/other --cluster acme')).told, [])
+    const { stderr } = await cli.run(`explain ep/db --cluster acme --kubeconfig ${file}`)
+    assert.match(stderr, /tenantry explain service\/NAME/)
+  })
+
   test('explain reports missing objects', async () => {
     const { code, stderr } = await cli.run(`explain svc/web --cluster acme --kubeconfig ${file}`)
     assert.equal(code, 3)

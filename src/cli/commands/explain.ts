@@ -1,3 +1,4 @@
+import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { addAliases } from '../../syncer/explain/explanation.ts'
@@ -104,6 +105,12 @@ function parseObjectArgument(input: Input): readonly [word: string, name: string
 
 /** @throws CliError */
 function resolveKind(word: string, kinds: Kinds, own: boolean): SyncedKind {
+  if (!own && listKindNames(resources.endpoints).includes(word.toLowerCase()))
+    throw new CliError(
+      'Endpoints reach the host as EndpointSlices of their Service',
+      exitCodes.usage,
+      'Run "tenantry explain service/NAME", which shows the addresses that are not synced.',
+    )
   const kind = kinds.all.find((one) => listKindNames(kinds.of(one).resource).includes(word.toLowerCase()))
   if (kind === undefined)
     throw new CliError(

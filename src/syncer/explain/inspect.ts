@@ -6,6 +6,7 @@ import { resources } from '../../client/resources.ts'
 import { snapshotClient } from '../../client/middleware/snapshot.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Tenant } from '../types.ts'
+import { serviceOf } from '../resources/endpoint-slice.ts'
 import { listAddresses, translateToHost } from '../resources/translation.ts'
 import { Host, hostName } from '../host/host.ts'
 import type { SyncedKind } from '../resources/registry.ts'
@@ -45,8 +46,22 @@ export function explainObject(options: InspectOptions, target: ExplainTarget): P
       tenant: await listEvents(options.tenant.client, object),
       host: inspected.host === undefined ? [] : await listEvents(options.host, inspected.host),
     }
-    return buildExplanation({ ...inspected, events })
+    const explanation = buildExplanation({ ...inspected, events })
+    return { ...explanation, told: [...explanation.told, ...(await listSliceWarnings({ session, inspect }, target))] }
   })
+}
+
+/** A tenant asks about the Service, because the EndpointSlices that mirror its Endpoints have generated names. */
+async function listSliceWarnings({ session, inspect }: Inspection, target: ExplainTarget): Promise<string[]> {
+  const { kind, namespace, name } = target
+  if (kind !== 'Service') return []
+  const warnings: string[] = []
+  for (const slice of session.informers.EndpointSlice.list(namespace)) {
+    if (serviceOf(slice) !== `${namespace}/${name}`) continue
+    const { translated } = await inspect('EndpointSlice', slice)
+    warnings.push(...translated.warnings.map((warning) => `EndpointSlice ${slice.metadata.name!}: ${warning}`))
+  }
+  return warnings
 }
 
 export interface Inspection {
