@@ -215,8 +215,12 @@ test('a new cluster waits while the store has a deleted namesake, until that dat
 
   await annotate('b', 'state', adopted)
   await (await connect('b')).get(configmaps, 'precious', inDefault)
-  for (const id of [source, adopted, 'unknown'])
-    await assert.rejects(run(`orphans ${id}`, { delete: true }), /belongs to a VirtualCluster, or is not stored/)
+  for (const [id, cause] of [
+    [source, /belongs to the VirtualCluster /],
+    [adopted, /belongs to the VirtualCluster \S+\/b;/],
+    ['unknown', /is not a stored orphan/],
+  ])
+    await assert.rejects(run(`orphans ${id}`, { delete: true }), cause)
   await run(`orphans ${deleted} ${replaced}`, { delete: true })
   assert.deepEqual(await findOrphans(), [])
   assert.equal(await current.runtime.store.describe(`virtual/${deleted}`), undefined)

@@ -95,8 +95,11 @@ async function deleteOrphan(options: OrphanRequestOptions, tombstone: Tombstone,
   const { host, states, log } = options
   // The cache may lack a VirtualCluster that was just created.
   const items = await listAll<VirtualCluster>(host, resources.virtualclusters)
-  if (!(await states.addOrphanTombstone(tombstone, items)))
-    return { error: `the state ${tombstone.id} belongs to a VirtualCluster, or is not stored` }
+  if (!(await states.addOrphanTombstone(tombstone, items))) {
+    const isOwned = tombstone.of !== NO_CLUSTER && !states.isDeleted(tombstone.id)
+    const cause = isOwned ? `belongs to the VirtualCluster ${tombstone.of}` : 'is not a stored orphan'
+    return { error: `the state ${tombstone.id} ${cause}; choose a state from "tenantry orphans"` }
+  }
   log.info('deleting a state without a VirtualCluster', { id: tombstone.id, virtualCluster: tombstone.of })
   await options.finishDeletion(tombstone, signal)
   return {}
