@@ -41,7 +41,7 @@ const cases: readonly [why: string, of: CronJob, now: string, expected: string][
     'never',
     cron('0 0 31 2 *', '2026-01-02T12:00:00Z'),
     '2026-01-06T15:00:00Z',
-    'time difference between two schedules is less than 1 second',
+    'spec.schedule matches no date in a period of five years; correct its day and month',
   ],
 ]
 for (const [why, of, now, expected] of cases) test(`due: ${why}`, () => assert.equal(timing(of, now), expected))

@@ -61,7 +61,7 @@ function mostRecent(
   const first = after(earliest)
   const second = first === undefined ? undefined : after(first)
   if (first === undefined || second === undefined) {
-    return { problem: 'time difference between two schedules is less than 1 second' }
+    return { problem: 'spec.schedule matches no date in a period of five years; correct its day and month' }
   }
   if (now < first) return { earliest, missed: 0 }
   if (now < second) return { earliest, time: first, missed: 0 }
