@@ -3,6 +3,7 @@ import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { resources, StatusError, type KubeObject } from '../../src/index.ts'
+import { eventually } from '../support/eventually.ts'
 import { at, pod, World } from './world.ts'
 
 const QUOTA = {
@@ -137,4 +138,33 @@ suite('more than the quota is not had', () => {
     const { items } = await client.list(resources.secrets)
     assert.equal(items.length, 5)
   })
+})
+
+test('the cluster-wide quota admits a replacement while its ResourceQuota still shows the deleted object', async () => {
+  await using world = await World.start()
+  await world.isolate({ quota: { 'count/secrets': 1 } })
+  const { client } = world.tenant
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'only' } }
+  await client.create(resources.secrets, secret, at)
+  for (let round = 0; round < 3; round++) {
+    await eventually('the ResourceQuota shows the Secret', async () => {
+      const { items } = await client.list(resources.resourcequotas)
+      return items[0]?.['status']?.used?.['count/secrets'] === '1'
+    })
+    await client.delete(resources.secrets, 'only', at)
+    await client.create(resources.secrets, secret, at)
+  }
+})
+
+test("a tenant's ResourceQuota does not keep the usage of an object that the cluster-wide quota has rejected", async () => {
+  await using world = await World.start()
+  await world.isolate({ quota: { 'count/secrets': 0 } })
+  const { client } = world.tenant
+  const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'own' }, spec: { hard: { secrets: '3' } } }
+  await client.create(resources.resourcequotas, quota, at)
+  const isUnused = async () => (await client.get(resources.resourcequotas, 'own', at))['status']?.used?.secrets === '0'
+  await eventually('the ResourceQuota is in effect', isUnused)
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'rejected' } }
+  await world.assertRejected(() => client.create(resources.secrets, secret, at), exceeds('count/secrets=1'))
+  await eventually('the ResourceQuota shows no usage', isUnused)
 })

@@ -10,6 +10,9 @@ import type { Limit } from '../admission/limit-ranger.ts'
 
 /** The name of the cluster-wide quota, in errors and as a ResourceQuota. */
 export const CLUSTER_QUOTA_NAME = 'tenantry'
+/** The namespace and the store key of the ResourceQuota that shows the cluster-wide quota. */
+export const QUOTA_VIEW_NAMESPACE = 'default'
+export const QUOTA_VIEW_KEY = `core/resourcequotas/${QUOTA_VIEW_NAMESPACE}/${CLUSTER_QUOTA_NAME}`
 
 /** Marks an object that mirrors state from the host. */
 export const VIEW_ANNOTATION = 'tenantry.dev/view'

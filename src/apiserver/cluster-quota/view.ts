@@ -9,13 +9,17 @@ import { RevisionMismatchError, type Range } from '../../store/contract.ts'
 import type { TimeBudget } from '../../store/time-budget.ts'
 import { objectOf } from '../contract.ts'
 import { createEncoder, orderedMeta, createReencoder } from '../registry/stored.ts'
-import { isMirroredFromHost, CLUSTER_QUOTA_NAME, VIEW_ANNOTATION } from './contract.ts'
+import {
+  isMirroredFromHost,
+  CLUSTER_QUOTA_NAME,
+  QUOTA_VIEW_KEY,
+  QUOTA_VIEW_NAMESPACE,
+  VIEW_ANNOTATION,
+} from './contract.ts'
 import type { QuotaLedger } from './ledger.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 import { retryAfterOutage } from '../store-retry.ts'
 
-const NAMESPACE = 'default'
-const KEY = `core/resourcequotas/${NAMESPACE}/${CLUSTER_QUOTA_NAME}`
 /** Milliseconds for which changes are batched into one write. */
 const GATHER = 500
 
@@ -38,7 +42,7 @@ export class QuotaView {
     this.#options = options
     const { range, ledger } = options
     ledger.onChange(() => this.#later())
-    this.#unwatch = range.watch(KEY, range.revision, () => this.#later())
+    this.#unwatch = range.watch(QUOTA_VIEW_KEY, range.revision, () => this.#later())
     this.#later()
   }
 
@@ -58,14 +62,16 @@ export class QuotaView {
     const turn = budget.waitForTurn()
     if (turn !== undefined) await turn
     if (this.#stopped) return
-    const entry = range.latest(KEY)
+    const entry = range.latest(QUOTA_VIEW_KEY)
     const there = entry === undefined ? undefined : objectOf(entry)
     // The tenant created a ResourceQuota with that name.
     if (there !== undefined && !isMirroredFromHost(there)) return
     const { quota: hard } = ledger
     if (hard === undefined) {
       if (entry === undefined) return
-      await range.write([{ type: 'delete', key: KEY, expect: entry.revision, encode: createReencoder(there!) }])
+      await range.write([
+        { type: 'delete', key: QUOTA_VIEW_KEY, expect: entry.revision, encode: createReencoder(there!) },
+      ])
       return
     }
     const body = { spec: { hard }, status: { hard, used: ledger.used } }
@@ -74,14 +80,16 @@ export class QuotaView {
     const annotations = { [VIEW_ANNOTATION]: 'host' }
     const metadata = orderedMeta({
       name: CLUSTER_QUOTA_NAME,
-      namespace: NAMESPACE,
+      namespace: QUOTA_VIEW_NAMESPACE,
       uid,
       resourceVersion: '',
       creationTimestamp,
       annotations,
     })
     const object: KubeObject = { kind: 'ResourceQuota', apiVersion: 'v1', metadata, ...body }
-    await range.write([{ type: 'put', key: KEY, expect: entry?.revision ?? 0, encode: createEncoder(object) }])
+    await range.write([
+      { type: 'put', key: QUOTA_VIEW_KEY, expect: entry?.revision ?? 0, encode: createEncoder(object) },
+    ])
   }
 
   stop(): void {

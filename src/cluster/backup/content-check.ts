@@ -2,7 +2,7 @@
 import { claimProblems, podProblems } from '../../apiserver/admission/limit-ranger.ts'
 import { AUTHENTICATION_CONFIGMAP } from '../../apiserver/aggregation/authentication-configmap.ts'
 import { BOOTSTRAP_NAMESPACES, bootstrapEntries } from '../../apiserver/bootstrap/entries.ts'
-import { CLUSTER_QUOTA_NAME, type ClusterQuota } from '../../apiserver/cluster-quota/contract.ts'
+import { QUOTA_VIEW_KEY, type ClusterQuota } from '../../apiserver/cluster-quota/contract.ts'
 import { createEvaluator } from '../../apiserver/cluster-quota/evaluator.ts'
 import { addLateDefaults } from '../../apiserver/cluster-quota/late-defaults.ts'
 import { ANY_TIME } from '../../apiserver/cluster-quota/usage-counter.ts'
@@ -68,7 +68,7 @@ function listBuiltInKeys(): string[] {
     ...BOOTSTRAP_NAMESPACES.map((namespace) => `core/configmaps/${namespace}/kube-root-ca.crt`),
     ...['core/services', 'core/endpoints', 'discovery.k8s.io/endpointslices'].map((one) => `${one}/default/kubernetes`),
     `core/configmaps/${AUTHENTICATION_CONFIGMAP.namespace}/${AUTHENTICATION_CONFIGMAP.name}`,
-    `core/resourcequotas/default/${CLUSTER_QUOTA_NAME}`,
+    QUOTA_VIEW_KEY,
   ]
 }
 

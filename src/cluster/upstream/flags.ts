@@ -137,6 +137,8 @@ export function buildControllerManagerFlags(options: Omit<FlagOptions, 'serviceC
     // The store already admits only one control plane.
     '--leader-elect=false',
     '--secure-port=0',
+    // kube-apiserver charges a ResourceQuota before the etcd adapter can reject the write. Only a recount undoes that.
+    '--resource-quota-sync-period=15s',
     ...buildGateFlags(options),
   ]
 }

@@ -27,11 +27,18 @@ test('isOwnRequest keeps connections to pods and nodes, tokens, and writes of Se
     assert.ok(isOwn(line), line)
 })
 
+test('isOwnRequest keeps the reads that can return the quota view', () => {
+  for (const path of ['resourcequotas', 'watch/resourcequotas', 'namespaces/default/resourcequotas/tenantry/status'])
+    assert.ok(isOwn(`GET /api/v1/${path}`), path)
+})
+
 test('isOwnRequest leaves all other requests to kube-apiserver', () => {
   for (const line of [
     'GET /version',
     'PUT /apis/apiextensions.k8s.io/v1/customresourcedefinitions/status',
     'GET /api/v1/services',
+    'GET /api/v1/namespaces/a/resourcequotas',
+    'POST /api/v1/namespaces/default/resourcequotas',
     'POST /api/v1/namespaces/proxy/pods',
     'GET /api/v1/namespaces/a/pods/exec',
     'POST /apis/serving.knative.dev/v1/namespaces/a/services',

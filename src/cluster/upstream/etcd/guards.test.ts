@@ -299,7 +299,7 @@ test('the status of the quota view and the events of the repair loops are acknow
   )
   const { revision } = range
   const key = '/registry/resourcequotas/default/tenantry'
-  assert.ok((await etcd.update(key, ({ status }) => (status.used.pods = '2'))).succeeded)
+  assert.ok((await etcd.update(key, ({ status }) => (status.used = { pods: '2' }))).succeeded)
   await assertRejects(
     etcd.update(key, ({ spec }) => (spec.hard.pods = '9')),
     /^403 .* spec\.hard shows the quota/,
@@ -309,6 +309,24 @@ test('the status of the quota view and the events of the repair loops are acknow
   assert.ok((await etcd.write('/registry/events/default/a', event('portallocator-repair-controller'))).succeeded)
   assert.equal(range.revision, revision)
   assert.equal((await etcd.write('/registry/events/default/a', event('kubelet'))).revision, revision + 1)
+})
+
+test("the adapter hides only the quota view's status from kube-apiserver, and keeps it in an update", async (t) => {
+  const { etcd, range } = await start(t)
+  const status = { hard: { pods: '3' }, used: { pods: '1' } }
+  const key = 'core/resourcequotas/default/tenantry'
+  for (const [marker, shown] of [
+    [MIRRORED, {}],
+    [{}, status],
+  ]) {
+    const metadata = { name: 'tenantry', namespace: 'default', ...marker }
+    await store(range, key, core('ResourceQuota', metadata, { spec: { hard: status.hard }, status }))
+    await etcd.update('/registry/resourcequotas/default/tenantry', (object) => {
+      assert.deepEqual(object['status'], shown)
+      object.metadata.labels = { team: 'a' }
+    })
+    assert.partialDeepStrictEqual(objectOf(range.get(key)!), { metadata: { labels: { team: 'a' } }, status })
+  }
 })
 
 test("the store limit rejects growth, but neither deletions nor kube-apiserver's own objects", async (t) => {

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Entry, Range } from '../../../store/contract.ts'
 import { unsupported, type KeyRange } from './requests.ts'
 import type { KeyValue } from './responses.ts'
+import { encodeValue } from './values.ts'
 
 /** The default of `--etcd-prefix`. */
 const ROOT = '/registry'
@@ -28,11 +29,11 @@ export interface Location {
 export const toStoreKey = ({ etcdPrefix, prefix }: Location, key: string): string =>
   prefix + key.slice(etcdPrefix.length)
 
-export const toKeyValue = ({ etcdPrefix, prefix }: Location, { key, bytes, revision, created }: Entry): KeyValue => ({
-  key: etcdPrefix + key.slice(prefix.length),
-  bytes,
-  revision,
-  created,
+export const toKeyValue = ({ etcdPrefix, prefix }: Location, entry: Entry): KeyValue => ({
+  key: etcdPrefix + entry.key.slice(prefix.length),
+  bytes: encodeValue(entry),
+  revision: entry.revision,
+  created: entry.created,
 })
 
 /** Returns the etcd prefix that a range lies in. Its end is that prefix with `0`, the character after the slash. */

@@ -1,4 +1,5 @@
-/** Converts a value that kube-apiserver writes into the object that the own API server would store. */
+/** Converts between the values of kube-apiserver and the objects that the own API server stores. */
+import { isMirroredFromHost, QUOTA_VIEW_KEY } from '../../../apiserver/cluster-quota/contract.ts'
 import { objectOf, type ServedResource } from '../../../apiserver/contract.ts'
 import { groupResource, rulesOf } from '../../../apiserver/registry/core.ts'
 import { orderedMeta, orderFields } from '../../../apiserver/registry/stored.ts'
@@ -14,6 +15,15 @@ import { convertCrdToV1 } from './crd-versions.ts'
 import { unsupported } from './requests.ts'
 
 const OPENING_BRACE = 0x7b
+
+/**
+ * Returns the value that kube-apiserver reads. Its admission enforces every ResourceQuota that has a status. The status
+ * of the quota view lags behind the usage and changes at any time, so it would cause false rejections and conflicts.
+ */
+export function encodeValue(entry: Entry): Buffer {
+  if (entry.key !== QUOTA_VIEW_KEY || !isMirroredFromHost(objectOf(entry))) return entry.bytes
+  return Buffer.from(JSON.stringify({ ...objectOf(entry), status: {} }))
+}
 
 /**
  * The guards and the syncer know only the fields of the type table, so no other field is stored.

@@ -1,5 +1,5 @@
 /** etcd's Txn call: one compare-and-swap, guarded in the tick of the write and acknowledged after its commit. */
-import { CLUSTER_QUOTA_NAME, isMirroredFromHost } from '../../../apiserver/cluster-quota/contract.ts'
+import { isMirroredFromHost, QUOTA_VIEW_KEY } from '../../../apiserver/cluster-quota/contract.ts'
 import { objectOf, type ServedResource } from '../../../apiserver/contract.ts'
 import type { Registry } from '../../../apiserver/registry/api.ts'
 import { groupResource, waitForCommit } from '../../../apiserver/registry/core.ts'
@@ -25,7 +25,6 @@ export interface WriteTarget extends ReadSource {
   readonly events: Pick<Registry['events'], 'created'>
 }
 
-const QUOTA_VIEW_KEY = `core/resourcequotas/default/${CLUSTER_QUOTA_NAME}`
 /** These controllers of kube-apiserver report every Service, because the host has allocated its addresses. */
 const REPAIR_CONTROLLERS: ReadonlySet<unknown> = new Set([
   'ipallocator-repair-controller',
@@ -101,8 +100,12 @@ async function writeObject(
   const old = previous && decodeStoredValue(resource, previous)
   if (old !== undefined && isMirroredFromHost(old)) {
     const isEdited = !equalJson(object['spec'], old['spec']) || !hasSameMetadata(object, old)
-    // The quota admission of kube-apiserver writes this status, and admits no pod if that fails.
-    if (key === QUOTA_VIEW_KEY && !isEdited) return expect
+    if (key === QUOTA_VIEW_KEY) {
+      // The quota controller writes the usage of one namespace, and would retry a rejected write forever.
+      if (!isEdited) return expect
+      // kube-apiserver has read the object without its status.
+      object['status'] = old['status']
+    }
     // An older kube-apiserver drops the fields that it does not know when a tenant labels or cordons a node.
     if (resource.prefix === 'core/nodes/' && isEdited && isPartOf(object['status'], old['status']))
       object['status'] = old['status']
