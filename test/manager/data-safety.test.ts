@@ -217,7 +217,7 @@ test('a new cluster waits while the store has a deleted namesake, until that dat
   await (await connect('b')).get(configmaps, 'precious', inDefault)
   for (const [id, cause] of [
     [source, /belongs to the VirtualCluster /],
-    [adopted, /belongs to the VirtualCluster \S+\/b;/],
+    [adopted, /belongs to the VirtualCluster \S+\/b$/],
     ['unknown', /is not a stored orphan/],
   ])
     await assert.rejects(run(`orphans ${id}`, { delete: true }), cause)

@@ -126,7 +126,7 @@ export const command: Command = {
     set: {
       type: 'string',
       value: 'KEY=VALUE,…',
-      description: 'set a field of the spec, such as isolation.quota.pods=10',
+      description: 'set a field of the spec, such as isolation.quota.pods=10; null removes it',
       multiple: true,
     },
     init: initOption,

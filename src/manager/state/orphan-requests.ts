@@ -98,7 +98,7 @@ async function deleteOrphan(options: OrphanRequestOptions, tombstone: Tombstone,
   if (!(await states.addOrphanTombstone(tombstone, items))) {
     const isOwned = tombstone.of !== NO_CLUSTER && !states.isDeleted(tombstone.id)
     const cause = isOwned ? `belongs to the VirtualCluster ${tombstone.of}` : 'is not a stored orphan'
-    return { error: `the state ${tombstone.id} ${cause}; choose a state from "tenantry orphans"` }
+    return { error: `the state ${tombstone.id} ${cause}` }
   }
   log.info('deleting a state without a VirtualCluster', { id: tombstone.id, virtualCluster: tombstone.of })
   await options.finishDeletion(tombstone, signal)
