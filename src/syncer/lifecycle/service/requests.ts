@@ -138,7 +138,7 @@ const keyOf = ({ namespace, name }: ObjectMeta): string => `${namespace!}/${name
 async function withHostTimeout<T>(work: Promise<T>): Promise<T> {
   const over = new AbortController()
   const late = sleep(HOST_TIMEOUT_MS, undefined, { ref: false, signal: over.signal }).then(() => {
-    throw errors.timeout('the host cluster did not respond in time')
+    throw errors.timeout('the host cluster did not respond in time, so the Service was not written; try again')
   })
   late.catch(() => {})
   try {
