@@ -78,7 +78,11 @@ const aggregating = (name, scale, parts, find, paths): Scenario => ({
         await trial.waitFor('another APIService is available, or exceeds the limit of a response', async () => {
           const { text } = await session.must(APISERVICES, { keep: true })
           const count = text.match(/all checks passed|the response is larger than/g)?.length ?? 0
-          return count > done && (done = count) > 0
+          assert.ok(
+            count > done,
+            `${count} are done; ${/failing or missing response[^"]*/.exec(text)?.[0] ?? 'no probe has failed'}`,
+          )
+          return (done = count)
         })
     }
     await trial.step('register the APIServices', length, registerAll)

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -177,7 +177,12 @@ test('application traffic wakes a virtual cluster on a real node', { skip }, asy
     writeFileSync(file, JSON.stringify({ rules: { ingressClasses: ['public'] }, ...spec }))
     await tenantryOn(node, 'create', name, '-f', file, '--sleep-wake-on-traffic')
     using tenant = await adminOf(node, name)
-    await tenant.run('create -f -', createApplication(name))
+    await tenant.run('create -f -', createApplication(name)).catch((error) => {
+      // The logs are removed with the node, and only they tell a stalled host from a stalled manager.
+      for (const log of globSync(join(node.logs, '{manager-*,tenantry-control-plane-*/*}.log')))
+        console.error(`${log}:\n${readFileSync(log, 'utf8').slice(-3000)}`)
+      throw error
+    })
     await waitForResponse(name)
   }
   /** Sends 200 requests, from the sleep until after the activator has left. Returns the time of the first response. */
