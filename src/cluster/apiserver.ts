@@ -1,4 +1,5 @@
 /** Assembles the API server of a cluster: authentication, authorization, admission, the registry and outgoing connections. */
+import type { Amounts } from '../apiserver/cluster-quota/contract.ts'
 import type { Registry } from '../apiserver/registry/api.ts'
 import { UsageApi, withUsage } from '../apiserver/usage/usage.ts'
 import type { PodGuard } from '../apiserver/admission/pod-guard.ts'
@@ -81,6 +82,7 @@ export interface ApiServer {
   setIssuer(url: string | undefined, identity: ClusterIdentity): void
   setTokenGrants(grants: ClusterOptions['tokenGrants']): void
   setPodGuard(guard: PodGuard | undefined): void
+  readQuotaUsage(): Promise<Amounts> | undefined
   setAudit(audit: ClusterOptions['audit']): void
   /** Switches to renewed certificates. The keys of the CAs do not change. */
   renew(identity: ClusterIdentity): void
@@ -219,6 +221,7 @@ export function createApiServer(
     closeDialers: () => Promise.all([dialer.close(), egress.issuerDialer.close()]),
     setAuthentication: (authentication) => bearers.set(authentication),
     setPodGuard: (guard) => podPolicy.setGuard(guard),
+    readQuotaUsage: () => podPolicy.ledger?.readUsage(),
     setAudit: (next) => void (audit = createAuditor(next, runtime)),
     aggregated: aggregator,
     renew(next) {

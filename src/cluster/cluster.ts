@@ -10,6 +10,7 @@
  * never waits for other clusters to start.
  */
 import { Readable } from 'node:stream'
+import type { Amounts } from '../apiserver/cluster-quota/contract.ts'
 import { buildAuthenticationData } from '../apiserver/aggregation/authentication-configmap.ts'
 import { legacyToken } from '../apiserver/authn/legacy-token.ts'
 import { tokenKey } from '../apiserver/authn/jwt.ts'
@@ -318,6 +319,10 @@ class EmbeddedCluster implements Cluster {
   setPodGuard(podGuard: ClusterOptions['podGuard']): void {
     this.#changeOptions({ podGuard })
     this.#components?.server.setPodGuard(podGuard)
+  }
+
+  async readQuotaUsage(): Promise<Amounts | undefined> {
+    return this.#components?.server.readQuotaUsage()
   }
 
   setAudit(audit: ClusterOptions['audit']): void {

@@ -1,6 +1,7 @@
 /** The options and the interface of an embedded cluster. */
 import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
+import type { Amounts } from '../apiserver/cluster-quota/contract.ts'
 import type { ConnectorOptions } from '../apiserver/connect/connectors.ts'
 import type { HostPodAccess } from '../apiserver/connect/host-pods.ts'
 import type { LogSource } from '../apiserver/connect/logs.ts'
@@ -233,6 +234,8 @@ export interface Cluster extends AsyncDisposable {
   setServiceAccountIssuer(url: string | undefined): Promise<void>
   /** Replaces the pod guard. A cluster that started without a guard does not enforce the new one. */
   setPodGuard(guard: PodGuard | undefined): void
+  /** Returns the usage of the pod guard's quota, or undefined while the API server is not running. */
+  readQuotaUsage(): Promise<Amounts | undefined>
   /** Replaces the audit configuration, or disables the audit log. */
   setAudit(audit: ClusterOptions['audit']): void
   /** Ensures that the serving certificate is also valid for these DNS names and IP addresses. */

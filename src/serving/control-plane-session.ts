@@ -94,6 +94,7 @@ export class ControlPlaneSession {
       setGrant: (grant) => this.#memory.setGrant(grant),
       getRevision: async () => this.#cluster!.revision,
       sampleBusyShare: async () => this.runtime.fairShare.busyTime.sample(getKeyspaceId(this.#request.spec.stateId)),
+      readQuotaUsage: async () => this.#cluster?.readQuotaUsage(),
       drain: async () => this.connections?.drain(),
       redirect: async (ids) => this.connections?.redirect(ids.flatMap((id) => this.#forwarded.get(id) ?? [])),
       stop: async () => {

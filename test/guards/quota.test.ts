@@ -168,3 +168,25 @@ test("a tenant's ResourceQuota does not keep the usage of an object that the clu
   await world.assertRejected(() => client.create(resources.secrets, secret, at), exceeds('count/secrets=1'))
   await eventually('the ResourceQuota shows no usage', isUnused)
 })
+
+test("the VirtualCluster reports the real usage although a tenant's ResourceQuota has the name of the cluster-wide one", async () => {
+  await using world = await World.start()
+  const { client, object } = world.tenant
+  const spec = { hard: { configmaps: '50' } }
+  await client.create(
+    resources.resourcequotas,
+    { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'tenantry' }, spec },
+    at,
+  )
+  for (const name of ['one', 'two']) await world.runs(world.tenant, name)
+  await world.isolate({ quota: { pods: 1 } })
+  const { name, namespace } = object.metadata
+  const used = await eventually('the status has a usage', async () => {
+    return (await world.host.client.get(resources.virtualclusters, name, { namespace })).status.used
+  })
+  assert.deepEqual(used, { pods: '2' })
+  await eventually('the administrator is warned', async () => {
+    const { items } = await world.host.client.list(resources.events, { namespace })
+    return items.some(({ reason, message }) => reason === 'QuotaExceeded' && message.includes('pods: 2 of 1'))
+  })
+})

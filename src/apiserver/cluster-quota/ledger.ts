@@ -111,6 +111,12 @@ export class QuotaLedger {
     return Object.assign({}, ...parts) as Amounts
   }
 
+  /** Resolves with `used` once the existing objects have been counted. */
+  async readUsage(): Promise<Amounts> {
+    for (const { counted } of this.#tallies.values()) await counted
+    return this.used
+  }
+
   close(): void {
     for (const tally of this.#tallies.values()) tally.stop()
     this.#tallies.clear()

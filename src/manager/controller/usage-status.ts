@@ -1,9 +1,6 @@
 /** Updates the quota usage, the numbers of outdated pods and of held-back and unsynced objects, and the sync latency in the status of each VirtualCluster. */
-import type { Client, Informer } from '../../client/contract.ts'
-import { ignoreNotFound } from '../../client/errors.ts'
-import { CLUSTER_QUOTA_NAME } from '../../apiserver/cluster-quota/contract.ts'
-import { workloads } from '../../controllers/resources.ts'
-import type { StatusWriter, UsageStatus } from '../runtime/status-writer.ts'
+import type { Informer } from '../../client/contract.ts'
+import type { StatusWriter } from '../runtime/status-writer.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import { getUid, toStateId } from '../api/ids.ts'
 import { every, type Clock } from '../../client/clock.ts'
@@ -44,7 +41,7 @@ export function startUsageUpdates(options: UsageStatusOptions): () => void {
  */
 async function updateUsageStatus(options: UsageStatusOptions): Promise<void> {
   const { virtualClusters, runtimes, syncer, statusWriter } = options
-  for (const { uid, namespace, name, client } of syncer.known()) {
+  for (const { uid, namespace, name } of syncer.known()) {
     const id = toStateId(uid)
     const object = virtualClusters.get(namespace, name)
     const runtime = runtimes.findById(id)
@@ -55,7 +52,8 @@ async function updateUsageStatus(options: UsageStatusOptions): Promise<void> {
     const outdatedPods = syncer.outdatedPods(id)
     const heldBackObjects = syncer.countHeldBack(id, MIN_HELD_BACK_MS)
     const unsyncedObjects = syncer.countUnsynced(id)
-    const used = status.isolation?.quota === undefined ? undefined : await readQuotaUsage(client)
+    const hasQuota = Object.keys(status.isolation?.quota ?? {}).length > 0
+    const used = hasQuota ? ((await runtime.running?.plane.readQuotaUsage()) ?? status.used) : undefined
     const waitMilliseconds = latency.take(status.waitMilliseconds)
     await statusWriter.updateUsage(object, {
       ...(used !== undefined && { used }),
@@ -67,9 +65,4 @@ async function updateUsageStatus(options: UsageStatusOptions): Promise<void> {
     // The reconciler derives the condition Synced from this field.
     if (heldBackObjects !== (status.heldBackObjects ?? 0)) runtime.enqueue()
   }
-}
-
-async function readQuotaUsage(client: Client): Promise<UsageStatus['used']> {
-  const quota = await ignoreNotFound(client.get(workloads.resourcequotas, CLUSTER_QUOTA_NAME, { namespace: 'default' }))
-  return quota?.['status']?.used
 }

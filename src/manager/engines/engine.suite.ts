@@ -127,6 +127,13 @@ export function testEngine(
       }
     })
 
+    await t.test('readQuotaUsage reports the usage of a changed quota at once', async () => {
+      const isolation = { ...spec.pods.isolation, quota: { 'count/namespaces': '9' } }
+      assert.equal(await plane.configure({ ...spec, pods: { ...spec.pods, isolation } }), 'applied')
+      assert.deepEqual(await plane.readQuotaUsage(), { 'count/namespaces': '4' })
+      assert.equal(await plane.configure(spec), 'applied')
+    })
+
     await t.test('sampleLoad reports the stored data, and the busy share since the previous sample', async () => {
       assert.equal((await plane.sampleLoad()).busyShare, undefined)
       await read('first')

@@ -1,4 +1,5 @@
 /** The interface of an engine, which runs control planes. The reconciler and the CLI depend only on this interface. */
+import type { Amounts } from '../../apiserver/cluster-quota/contract.ts'
 import type { ApiProxy, Preparation, ProxiedConnections } from '../../cluster/contract.ts'
 import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
@@ -128,6 +129,11 @@ export interface ControlPlane extends AsyncDisposable {
   activity(): Promise<Activity>
   /** Takes a bounded time, never rejects and loads no data. The first call only starts the measurement of `busyShare`. */
   sampleLoad(): Promise<Load>
+  /**
+   * Returns the usage that the cluster-wide quota is enforced with, whereas a tenant can replace the ResourceQuota that shows it.
+   * Takes a bounded time, never rejects and loads no data. The usage of a dormant or unresponsive control plane is undefined.
+   */
+  readQuotaUsage(): Promise<Amounts | undefined>
   /** Registers a listener that is called when a renewal of the certificates has changed `kubeconfig`. */
   onRenewal(listener: () => void): void
   /**

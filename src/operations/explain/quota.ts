@@ -1,5 +1,5 @@
 /** A condition keeps the message of the first rejection, and events are rate-limited, so both can quote an earlier quota. */
-import { CLUSTER_QUOTA_NAME, isMirroredFromHost } from '../../apiserver/cluster-quota/contract.ts'
+import { CLUSTER_QUOTA_NAME, isMirroredFromHost, QUOTA_VIEW_NAMESPACE } from '../../apiserver/cluster-quota/contract.ts'
 import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -36,6 +36,6 @@ function hasRoom(requested: StringMap, used: StringMap, hard: StringMap): boolea
 async function findQuota(tenant: Client, namespace: string, name: string): Promise<KubeObject | undefined> {
   const own = await ignoreNotFound(tenant.get(resources.resourcequotas, name, { namespace }))
   if (own !== undefined || name !== CLUSTER_QUOTA_NAME) return own
-  const shared = await ignoreNotFound(tenant.get(resources.resourcequotas, name, { namespace: 'default' }))
+  const shared = await ignoreNotFound(tenant.get(resources.resourcequotas, name, { namespace: QUOTA_VIEW_NAMESPACE }))
   return shared !== undefined && isMirroredFromHost(shared) ? shared : undefined
 }

@@ -1,5 +1,6 @@
 /** A control plane in the manager's process. */
 import type { Readable } from 'node:stream'
+import type { Amounts } from '../../../apiserver/cluster-quota/contract.ts'
 import type { AuditLog } from '../../../apiserver/audit/log.ts'
 import type { AuditOutput } from '../../../apiserver/audit/record.ts'
 import { SYNCER_USER } from '../../../apiserver/authn/engine.ts'
@@ -142,6 +143,10 @@ export class PackedPlane implements ControlPlane {
   async sampleLoad(): Promise<Load> {
     const busyShare = this.#options.runtime.fairShare.busyTime.sample(getKeyspaceId(this.#spec.stateId))
     return { busyShare, storedBytes: this.#account.storedBytes }
+  }
+
+  readQuotaUsage(): Promise<Amounts | undefined> {
+    return this.#cluster.readQuotaUsage()
   }
 
   onRenewal(listener: () => void): void {

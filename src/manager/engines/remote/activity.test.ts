@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { IDLE_PATH } from '../../../apiserver/http/activity.ts'
-import { ACTIVITY_TIMEOUT_MS, readActivity, readBusyShare } from './activity.ts'
+import { ACTIVITY_TIMEOUT_MS, readActivity, readBusyShare, readQuotaUsage } from './activity.ts'
 
 const read = (raw) => readActivity({ client: { raw }, revision: async () => 7 })
 
@@ -23,6 +23,13 @@ test('readBusyShare reports no share for the pod of an earlier release, or for a
   const missing = Promise.reject(new Error('this release has no method sampleBusyShare'))
   const shares = [missing, '0', -1, 2, null, 0.5].map((result) => readBusyShare({ call: async () => result }))
   assert.deepEqual(await Promise.all(shares), [...Array(5), 0.5])
+})
+
+test('readQuotaUsage keeps only the quantities of the names in the quota', async () => {
+  const missing = Promise.reject(new Error('this release has no method readQuotaUsage'))
+  const results = [missing, null, 'text', { pods: 1 }, { pods: '2', cpu: '<b>', secrets: '3' }]
+  const usages = results.map((result) => readQuotaUsage({ call: async () => result }, ['pods', 'cpu']))
+  assert.deepEqual(await Promise.all(usages), [...Array(4), { pods: '2' }])
 })
 
 test('readActivity reports a malformed response as busy', async () => {

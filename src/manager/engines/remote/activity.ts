@@ -1,6 +1,8 @@
-/** Reads the activity of a control plane in another process, which may be stalled, hostile or of an earlier release. */
+/** Reads the activity and the usage of a control plane in another process, which may be stalled, hostile or of an earlier release. */
+import type { Amounts } from '../../../apiserver/cluster-quota/contract.ts'
 import { IDLE_PATH, WORK_PATH, type WorkReport } from '../../../apiserver/http/activity.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
+import { parseQuantity } from '../../../machinery/quantity.ts'
 import type { Activity, ControlPlane } from '../engine.ts'
 import type { Link } from './link.ts'
 import type { PodCalls } from './protocol.ts'
@@ -47,6 +49,19 @@ export function toFinalActivity(response: Partial<Activity> | undefined, elapsed
 export async function readBusyShare(link: Pick<Link<PodCalls>, 'call'>): Promise<number | undefined> {
   const share: unknown = await link.call('sampleBusyShare', undefined).catch(() => undefined)
   return typeof share === 'number' && share >= 0 && share <= 1 ? share : undefined
+}
+
+/** Resolves with the valid quantities that the control plane reports for these resource names. */
+export async function readQuotaUsage(
+  link: Pick<Link<PodCalls>, 'call'>,
+  names: readonly string[],
+): Promise<Amounts | undefined> {
+  const used = await link.call('readQuotaUsage', undefined).catch(() => undefined)
+  const entries = names.flatMap((name): [string, string][] => {
+    const amount: unknown = used?.[name]
+    return typeof amount === 'string' && parseQuantity(amount) !== undefined ? [[name, amount]] : []
+  })
+  return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }
 
 const toAmount = (value: unknown): number => (typeof value === 'number' && value > 0 ? value : 0)

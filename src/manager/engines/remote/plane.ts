@@ -1,6 +1,7 @@
 /** A control plane in another process, as the manager sees it. */
 import { isIPv6 } from 'node:net'
 import type { Readable } from 'node:stream'
+import type { Amounts } from '../../../apiserver/cluster-quota/contract.ts'
 import { engineHeader } from '../../../apiserver/authn/engine.ts'
 import type { Clock } from '../../../client/clock.ts'
 import type { Client } from '../../../client/contract.ts'
@@ -15,7 +16,7 @@ import { getKeyspaceId } from '../../state/keyspaces.ts'
 import { needsRestart } from '../embedded.ts'
 import type { Activity, ControlPlane, ControlPlaneSpec } from '../engine.ts'
 import type { EngineOptions } from '../options.ts'
-import { readActivity, readBusyShare, toFinalActivity } from './activity.ts'
+import { readActivity, readBusyShare, readQuotaUsage, toFinalActivity } from './activity.ts'
 import { Forwarder } from './forwarder.ts'
 import { encodeSpec, POD_PORTS, type AdminCredentials } from './protocol.ts'
 import { STOP_TIMEOUT_MS, type Session } from './session.ts'
@@ -34,6 +35,8 @@ export class RemotePlane implements ControlPlane {
   readonly #session: Session
   readonly #apiUrl: string
   readonly #resources: AsyncDisposableStack
+  /** The latest settings. The session has those of the start. */
+  #spec: ControlPlaneSpec
   #stopped: { readonly response: Partial<Activity> | undefined; readonly at: number } | undefined
   #handover: Promise<void> | undefined
   #disposal: Promise<void> | undefined
@@ -47,6 +50,7 @@ export class RemotePlane implements ControlPlane {
     this.#budget = budget
     this.#clock = runtime.clock
     this.#session = session
+    this.#spec = spec
     this.#apiUrl = formatUrl({ host, port: ports.api })
     this.endpoint = { host: toDialAddress(settings.address ?? '127.0.0.1'), port: spec.proxy.port }
     const keyspace = getKeyspaceId(spec.stateId)
@@ -80,6 +84,7 @@ export class RemotePlane implements ControlPlane {
   async configure(spec: ControlPlaneSpec): Promise<'applied' | 'restart'> {
     const { link } = this.#session.remote
     if (!link.connected || needsRestart(this.#session.spec, spec)) return 'restart'
+    this.#spec = spec
     this.#budget.setLimit(spec)
     return (await link.call('configure', encodeSpec(spec))) ? 'applied' : 'restart'
   }
@@ -92,6 +97,10 @@ export class RemotePlane implements ControlPlane {
   async sampleLoad(): Promise<Load> {
     const { remote, account } = this.#session
     return { busyShare: await readBusyShare(remote.link), storedBytes: account.storedBytes }
+  }
+
+  readQuotaUsage(): Promise<Amounts | undefined> {
+    return readQuotaUsage(this.#session.remote.link, Object.keys(this.#spec.pods?.isolation.quota ?? {}))
   }
 
   onRenewal(listener: () => void): void {

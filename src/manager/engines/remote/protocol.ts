@@ -4,6 +4,7 @@
  *
  * During an upgrade a manager and a pod are of different releases, so fields and methods may only be added.
  */
+import type { Amounts } from '../../../apiserver/cluster-quota/contract.ts'
 import type { Http2Implementation } from '../../../apiserver/transport/http2-implementation.ts'
 import type { RestoreSource } from '../../../cluster/backup/restore.ts'
 import type { KubernetesOptions } from '../../../cluster/contract.ts'
@@ -103,6 +104,8 @@ export interface PodCalls {
   getRevision(): Promise<number>
   /** See `Load.busyShare`. The pod of an earlier release lacks this method. */
   sampleBusyShare(): Promise<number | undefined>
+  /** See `ControlPlane.readQuotaUsage`. The pod of an earlier release lacks this method. */
+  readQuotaUsage(): Promise<Amounts | undefined>
   /** See ProxiedConnections. A connection has the id that the manager has forwarded it with. */
   drain(): Promise<void>
   redirect(connections: readonly string[]): Promise<void>

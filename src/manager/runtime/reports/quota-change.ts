@@ -1,35 +1,38 @@
 /** Reports a quota that the host administrator has lowered below what a virtual cluster already uses. Nothing is deleted for it. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isMirroredFromHost, CLUSTER_QUOTA_NAME, type Amounts } from '../../../apiserver/cluster-quota/contract.ts'
-import type { Client } from '../../../client/contract.ts'
+import { CLUSTER_QUOTA_NAME, QUOTA_VIEW_NAMESPACE, type Amounts } from '../../../apiserver/cluster-quota/contract.ts'
 import { ignoreNotFound } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
-import { equalJson } from '../../../machinery/equality.ts'
 import { quantities } from '../../../machinery/pod-resources.ts'
 import { compareQuantities } from '../../../machinery/quantity.ts'
 import { recordSyncerEvent } from '../../../syncer/work/warning-events.ts'
+import type { ControlPlane } from '../../engines/engine.ts'
 
-/** The ResourceQuota that shows the usage follows a change of the quota after about half a second. */
+/** The ResourceQuota that shows the usage appears about half a second after the first quota. */
 const POLL_MS = 250
 const MAX_POLLS = 120
 
 /**
- * Records a Warning event on the virtual cluster's ResourceQuota if usage exceeds the new quota, and returns its message.
+ * If usage exceeds the new quota, warns the administrator, and records a Warning event on the virtual cluster's ResourceQuota.
  *
  * @param now milliseconds since the epoch
  */
-export async function reportExceededQuota(tenant: Client, hard: Amounts, now: number): Promise<string | undefined> {
-  const where = { namespace: 'default' }
+export async function reportExceededQuota(
+  plane: ControlPlane,
+  hard: Amounts,
+  now: number,
+  warn: (message: string) => void,
+): Promise<void> {
+  const { client } = plane
+  const message = describeExcess(hard, (await plane.readQuotaUsage()) ?? {})
+  if (message === undefined) return
+  warn(message)
+  const where = { namespace: QUOTA_VIEW_NAMESPACE }
   for (let poll = 0; poll < MAX_POLLS; poll++) {
+    const quota = await ignoreNotFound(client.get(resources.resourcequotas, CLUSTER_QUOTA_NAME, where))
+    if (quota !== undefined) return recordSyncerEvent(client, quota, { reason: 'QuotaExceeded', message }, now)
     await sleep(POLL_MS, undefined, { ref: false })
-    const mirrored = await ignoreNotFound(tenant.get(resources.resourcequotas, CLUSTER_QUOTA_NAME, where))
-    if (mirrored === undefined || !isMirroredFromHost(mirrored) || !equalJson(mirrored['status']?.hard, hard)) continue
-    const message = describeExcess(hard, mirrored['status'].used ?? {})
-    if (message === undefined) return undefined
-    await recordSyncerEvent(tenant, mirrored, { reason: 'QuotaExceeded', message }, now)
-    return message
   }
-  return undefined
 }
 
 function describeExcess(hard: Amounts, used: Amounts): string | undefined {

@@ -42,11 +42,9 @@ export async function describeServing(
   ) {
     running.reportQuota = () => {
       running.reportQuota = undefined
-      reportExceededQuota(plane.client, quota, context.now()).then(
-        (message) => message !== undefined && context.event(object, 'Warning', 'QuotaExceeded', message),
-        // The control plane has stopped in the meantime.
-        () => undefined,
-      )
+      const warn = (message: string): void => context.event(object, 'Warning', 'QuotaExceeded', message)
+      // The report fails if the control plane has stopped in the meantime.
+      reportExceededQuota(plane, quota, context.now(), warn).catch(() => undefined)
     }
     // A change of a class would otherwise start all of its clusters at once.
     if (plane.isDormant !== true) running.reportQuota()
