@@ -126,6 +126,7 @@ suite('spec.engine: auto', () => {
     await keepBusy(tenant, () => sampleUntil('Busy', AUTO_ENGINE.retryMs))
     assert.ok(hasProcess())
     assert.deepEqual(await host.listSyncedObjects(), synced)
+    await waitForEvent('EngineChanging', /from the packed to the dedicated engine/)
     await waitForEvent('EngineChanged', /is dedicated because .* busy/)
     assert.deepEqual(readMetrics(), [
       'tenantry_auto_engine_moves_total{engine="dedicated"} 1',
@@ -148,6 +149,7 @@ suite('spec.engine: auto', () => {
     assert.ok(clock.steady() - since >= AUTO_ENGINE.quietMs)
     await eventually('the process has exited', () => !hasProcess())
     assert.deepEqual(await host.listSyncedObjects(), synced)
+    await waitForEvent('EngineChanging', /from the dedicated to the packed engine/)
     await waitForEvent('EngineChanged', /is packed because/)
   })
 

@@ -178,6 +178,7 @@ export const EVENT_REASONS = {
   ClassNotApplied: 'The current version of the class cannot be used. See the condition ClassApplied.',
   PodBlocked: 'The pod of a dedicated control plane cannot start. See the condition ControlPlanePod.',
   PortChanged: 'The port in `status.endpoint` has changed, so earlier kubeconfigs no longer work.',
+  EngineChanging: 'The control plane is moving to the other engine. API requests wait until its data is loaded.',
   EngineChanged: '`spec.engine: auto` has moved the control plane. The message gives the engine and the cause.',
   EngineNotChanged: 'A dedicated control plane cannot start, so the packed one serves. See the condition EngineChosen.',
   VersionNotApplied: 'The API server that `spec.kubernetes` selects cannot run. See the condition VersionApplied.',

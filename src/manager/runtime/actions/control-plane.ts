@@ -106,6 +106,10 @@ async function runWith(
     running.fingerprint = fingerprint
     return { running, conditions }
   }
+  if (running !== undefined && running.engine !== spec.engine) {
+    const message = `the control plane is moving from the ${running.engine} to the ${spec.engine} engine; API requests wait until its data is loaded`
+    context.event(object, 'Normal', 'EngineChanging', message)
+  }
   if (runtime.state === 'Serving') runtime.enter('Starting')
   await runtime.stop()
   if (running?.plane.pod !== undefined && pod === undefined) await deleteControlPlanePods(context, runtime.id)
