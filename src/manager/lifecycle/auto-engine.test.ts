@@ -48,6 +48,12 @@ test('chooseEngine keeps a quiet cluster dedicated until its data has shrunk', (
   assert.deepEqual(run(LARGE, lasting(31, 0, 63 * MIB)).choice, PACKED)
 })
 
+test('chooseEngine does not call a large cluster busy for the deletion that shrinks it', () => {
+  const large = lasting(2, 0, 200 * MIB)
+  assert.deepEqual(run(LARGE, [...large, ...lasting(2 / 6, 1)]).choice, KEPT)
+  assert.deepEqual(run(LARGE, [...large, ...lasting(1, 1)]).choice, BUSY)
+})
+
 test('chooseEngine keeps a control plane that reports no load where it is', () => {
   for (const choice of [PACKED, BUSY]) assert.deepEqual(run(choice, lasting(600, undefined)), { choice, movedAt: [] })
 })

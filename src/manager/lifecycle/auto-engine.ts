@@ -27,6 +27,8 @@ export interface LoadHistory {
   readonly sampledAt: number
   readonly storedBytes: number
   readonly heavySamples: number
+  /** Like `heavySamples`, without regard to the size. */
+  readonly busySamples: number
   /** The length of the present quiet period. */
   readonly quietMs: number
   /** The busy time within that period. */
@@ -50,9 +52,9 @@ export const KEPT: EngineChoice = { name: 'dedicated', reason: 'Kept' }
 
 /** @param now on the steady clock */
 export function addSample(history: LoadHistory | undefined, load: Load, now: number): LoadHistory {
-  const { sampledAt = now, heavySamples = 0, quietMs = 0, busyMs = 0 } = history ?? {}
+  const { sampledAt = now, heavySamples = 0, busySamples = 0, quietMs = 0, busyMs = 0 } = history ?? {}
   const { busyShare, storedBytes } = load
-  const isHeavy = (busyShare ?? 0) >= AUTO_ENGINE.busyShare || storedBytes >= AUTO_ENGINE.largeBytes
+  const isBusy = (busyShare ?? 0) >= AUTO_ENGINE.busyShare
   const elapsedMs = now - sampledAt
   const period = { quietMs: quietMs + elapsedMs, busyMs: busyMs + elapsedMs * (busyShare ?? 0) }
   // A control plane that reports no share may be overloaded, or the pod of an earlier release.
@@ -60,10 +62,14 @@ export function addSample(history: LoadHistory | undefined, load: Load, now: num
   return {
     sampledAt: now,
     storedBytes,
-    heavySamples: Math.max(0, Math.min(AUTO_ENGINE.heavySamples, heavySamples + (isHeavy ? 1 : -1))),
+    heavySamples: updateLead(heavySamples, isBusy || storedBytes >= AUTO_ENGINE.largeBytes),
+    busySamples: updateLead(busySamples, isBusy),
     ...(isQuiet ? period : { quietMs: 0, busyMs: 0 }),
   }
 }
+
+const updateLead = (lead: number, counts: boolean): number =>
+  Math.max(0, Math.min(AUTO_ENGINE.heavySamples, lead + (counts ? 1 : -1)))
 
 /** @param hasStopped whether a pause or a sleep has ended the load */
 export function chooseEngine(facts: EngineFacts, hasStopped = false): EngineChoice {
@@ -74,9 +80,11 @@ export function chooseEngine(facts: EngineFacts, hasStopped = false): EngineChoi
     return stoppedBytes >= AUTO_ENGINE.largeBytes && !isPinned ? LARGE : PACKED
   }
   if (history === undefined || isPinned) return previous
-  const { storedBytes, heavySamples, quietMs } = history
-  if (heavySamples === AUTO_ENGINE.heavySamples)
-    return { name: 'dedicated', reason: storedBytes >= AUTO_ENGINE.largeBytes ? 'Large' : 'Busy' }
+  const { storedBytes, heavySamples, busySamples, quietMs } = history
+  if (heavySamples === AUTO_ENGINE.heavySamples) {
+    if (storedBytes >= AUTO_ENGINE.largeBytes) return LARGE
+    if (previous.name === 'packed' || busySamples === heavySamples) return { name: 'dedicated', reason: 'Busy' }
+  }
   if (previous.name === 'packed') return previous
   const isQuiet = quietMs >= AUTO_ENGINE.quietMs && heavySamples === 0
   if (storedBytes >= AUTO_ENGINE.smallBytes) return isQuiet ? LARGE : previous
