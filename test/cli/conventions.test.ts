@@ -304,4 +304,10 @@ suite('on an embedded host', () => {
     assert.match(stdout, /^On host: +1 pod, /m)
     assert.doesNotMatch(stdout, /\b1 (service|config map|secret|namespace)s/)
   })
+
+  test('status says that the quota of a paused cluster is not current', async () => {
+    assert.doesNotMatch((await succeed('status team-a')).stdout, /changed quota/)
+    await succeed('pause team-a')
+    assert.match((await succeed('status team-a')).stdout, /A changed quota applies when it runs again/)
+  })
 })

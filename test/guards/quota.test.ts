@@ -185,8 +185,28 @@ test("the VirtualCluster reports the real usage although a tenant's ResourceQuot
     return (await world.host.client.get(resources.virtualclusters, name, { namespace })).status.used
   })
   assert.deepEqual(used, { pods: '2' })
-  await eventually('the administrator is warned', async () => {
-    const { items } = await world.host.client.list(resources.events, { namespace })
-    return items.some(({ reason, message }) => reason === 'QuotaExceeded' && message.includes('pods: 2 of 1'))
-  })
+  await waitForQuotaExceeded(world, 'pods: 2 of 1')
 })
+
+test('the manager reports a quota that was lowered below the usage during a pause', async () => {
+  await using world = await World.start()
+  const { client } = world.host
+  const { name, namespace } = world.tenant.object.metadata
+  const setPaused = (paused) =>
+    client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec: { paused } } }, { namespace })
+  await world.runs(world.tenant, 'one')
+  await setPaused(true)
+  await eventually('the cluster is paused', async () => {
+    return (await client.get(resources.virtualclusters, name, { namespace })).status.phase === 'Paused'
+  })
+  await world.isolate({ quota: { pods: 0 } })
+  await setPaused(false)
+  await waitForQuotaExceeded(world, 'pods: 1 of 0')
+})
+
+function waitForQuotaExceeded({ host }: World, excess: string) {
+  return eventually('the administrator is warned', async () => {
+    const { items } = await host.client.list(resources.events)
+    return items.some(({ reason, message }) => reason === 'QuotaExceeded' && message.includes(excess))
+  })
+}

@@ -68,7 +68,7 @@ export const command: Command = {
           ...(object.status?.deletionBlocked ? [`Deleted:    ${object.status.deletionBlocked.message}`] : []),
           `On host:    ${onHost === undefined ? 'unknown: no permission to list objects in all namespaces' : formatFootprint(onHost)}`,
           '',
-          ...(quota.length === 0 ? [] : [formatQuota(quota)]),
+          ...(quota.length === 0 ? [] : [formatQuota(quota, object)]),
           conditions.length === 0
             ? 'No manager has reconciled it yet.\n'
             : formatTable(
@@ -129,11 +129,13 @@ function formatStore({ status }: VirtualCluster): string {
   return status?.store === undefined ? '<unknown>' : `${status.store.used} of ${status.store.limit}`
 }
 
-function formatQuota(quota: readonly QuotaRow[]): string {
-  return formatTable(
+function formatQuota(quota: readonly QuotaRow[], { status }: VirtualCluster): string {
+  const table = formatTable(
     ['QUOTA', 'USED', 'LIMIT'],
     quota.map(({ resource, used = '<unknown>', limit, full }) => [resource, used, full ? `${limit} (full)` : limit]),
   )
+  if (status?.phase !== 'Paused' && status?.phase !== 'Sleeping') return table
+  return `${table}These amounts are from before the virtual cluster stopped. A changed quota applies when it runs again.\n`
 }
 
 /** Counts a virtual cluster's objects on the host. Returns undefined if the user may not list them. */

@@ -35,10 +35,10 @@ export async function describeServing(
   const hasOwnNodes = object.spec.nodes === 'own'
   const { quota } = isolation
   if (
-    status?.phase === 'Running' &&
+    status?.isolation !== undefined &&
     !hasOwnNodes &&
     quota !== undefined &&
-    !equalJson(status.isolation?.quota, quota)
+    !equalJson(status.isolation.quota, quota)
   ) {
     running.reportQuota = () => {
       running.reportQuota = undefined
