@@ -138,6 +138,8 @@ async function measure(serverKind: ServerKind): Promise<Figures> {
   const before = rss()
   const stop = new AbortController()
   const gets = neighbour(server.kubeconfig, stop.signal)
+  // After a failure below, the server stops, and this client's error would hide the cause.
+  gets.catch(() => undefined)
 
   const started = performance.now()
   let next = 0
