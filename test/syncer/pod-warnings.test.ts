@@ -67,7 +67,9 @@ suite('warnings about pods', () => {
       /^ReplicaSet web-\S+ cannot create 1 pod: .*exceeded quota/.test((await holds()).join()),
     )
     await isolate('full', { quota: { pods: 1 } })
-    await eventually('the current quota is quoted', async () => (await holds()).join().endsWith('limited: pods=1'))
+    await eventually('the current quota is quoted', async () =>
+      /limited: pods=1 \(.* raise spec\.isolation\.quota\)$/.test((await holds()).join()),
+    )
     await scale(2)
     await eventually('no blocker is left', async () => (await holds()).length === 0)
   })
