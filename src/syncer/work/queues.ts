@@ -59,12 +59,17 @@ const LONG_BURST_MS = 4000
 /** A multiple of `BATCH_INTERVAL_MS`, so that the batches of all tenants share commits. */
 const LONG_BATCH_INTERVAL_MS = 1000
 
+/** The tenant's session has ended before the request's turn, so nothing was written. */
+export class SessionEndedError extends Error {}
+
 export class Queues {
   readonly #queues: Readonly<Record<Direction, FairQueue<Work>>>
   readonly #onQueued: ((key: string, work: Work) => void) | undefined
   readonly #steady: () => number
   /** When each tenant that is in a burst had its first batched change. */
   readonly #burstStarts = new WeakMap<Session, number>()
+  /** The function that rejects each request before its turn, with the tenant's uid. */
+  readonly #waitingRequests = new Map<(error: Error) => void, string>()
   #requests = 0
   #isLowPriority = false
 
@@ -140,10 +145,15 @@ export class Queues {
     this.#queues[direction].addAfter(session.tenant.uid, `${kind}/${namespace}/${name}`, work, delay)
   }
 
-  /** Runs `work` when the tenant's turn in the request queue comes. */
+  /** Runs `work` when the tenant's turn in the request queue comes. @throws SessionEndedError */
   runRequest<T>(session: Session, work: () => Promise<T>): Promise<T> {
     return new Promise<T>((resolve, reject) => {
-      const run = () => work().then(resolve, reject)
+      if (session.stopped) throw new SessionEndedError()
+      this.#waitingRequests.set(reject, session.tenant.uid)
+      const run = (): Promise<void> => {
+        this.#waitingRequests.delete(reject)
+        return work().then(resolve, reject)
+      }
       this.#queues.requests.add(session.tenant.uid, String(this.#requests++), { what: 'request', session, run })
     })
   }
@@ -241,6 +251,11 @@ export class Queues {
   /** Forgets all work of a tenant. */
   remove(uid: string): void {
     for (const queue of Object.values(this.#queues)) queue.removeFlow(uid)
+    for (const [reject, owner] of this.#waitingRequests) {
+      if (owner !== uid) continue
+      this.#waitingRequests.delete(reject)
+      reject(new SessionEndedError())
+    }
   }
 
   close(): void {

@@ -14,7 +14,7 @@ import { errors } from '../../../machinery/status.ts'
 import { WriteLocks } from '../../throttle/write-locks.ts'
 import { identityOf } from '../../identity.ts'
 import type { ServiceRanges } from '../../from-host/service-ranges.ts'
-import type { Queues } from '../../work/queues.ts'
+import { SessionEndedError, type Queues } from '../../work/queues.ts'
 import type { HostWrite, HasPendingRequest, ServiceWriter } from './writer.ts'
 import type { Session } from '../../tenant/session.ts'
 
@@ -61,7 +61,17 @@ export class ServiceRequests {
     return this.#locks.get(session)?.getDelay(`${namespace}/${name}`) ?? 0
   }
 
-  async #handleRequest(uid: string, { service, old, dryRun }: RequestedService): Promise<AllocatedService> {
+  /** A change of the tenant's settings replaces its session, and the next session serves the waiting requests. */
+  async #handleRequest(uid: string, request: RequestedService): Promise<AllocatedService> {
+    try {
+      return await this.#sendToHost(uid, request)
+    } catch (error) {
+      if (error instanceof SessionEndedError) return this.#handleRequest(uid, request)
+      throw error
+    }
+  }
+
+  async #sendToHost(uid: string, { service, old, dryRun }: RequestedService): Promise<AllocatedService> {
     const session = await this.#waitForSession(uid)
     const { queues, writer } = this.#options
     if (queues.of('requests').length(uid) >= MAX_QUEUED_REQUESTS)

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
+import { createFairQueue } from '../../../client/fair-queue.ts'
+import { Queues } from '../../work/queues.ts'
+import { ServiceRequests } from './requests.ts'
+
+for (const dryRun of [false, true])
+  test(`ServiceRequests moves a waiting ${dryRun ? 'dry run' : 'write'} to the tenant's next session`, async () => {
+    const queues = new Queues(() => createFairQueue())
+    const [first, next] = ['first', 'next'].map((name) => ({ name, tenant: { uid: 'u' } }))
+    const sessions = new Map([['u', first]])
+    const write = async ({ name }, host) => ({ host, warnings: [name] })
+    const requests = new ServiceRequests({
+      queues,
+      sessions,
+      writer: { create: write, dryRun: write },
+      steady: () => 0,
+    })
+    const service = { metadata: { namespace: 'n', name: 'web', uid: 's' }, spec: {} }
+    const response = requests.forTenant('u').allocate({ service, dryRun })
+    await setImmediate()
+    queues.remove('u')
+    sessions.set('u', next)
+    await setImmediate()
+    assert.equal(queues.of('requests').length(), 1)
+    await (await queues.of('requests').take()).item.run()
+    assert.deepEqual((await response).warnings, ['next'])
+  })
