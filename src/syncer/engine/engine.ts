@@ -229,7 +229,7 @@ export class Engine {
 
   /** Starts or restarts the sync of a tenant. @param isNew false queues its existing objects at low priority */
   async add(tenant: Tenant, isNew: boolean): Promise<void> {
-    const hostUsage = this.sessions.get(tenant.uid)?.hostUsage
+    const { hostUsage, serviceLocks } = this.sessions.get(tenant.uid) ?? {}
     this.remove(tenant.uid)
     const { queues } = this
     const client = new RejectionReportingClient(tenant.client, {
@@ -240,6 +240,7 @@ export class Engine {
     const session = this.hostContext.createSession({ ...tenant, client })
     // Writes of the previous session may still be in flight.
     session.hostUsage = hostUsage
+    session.serviceLocks = serviceLocks
     for (const { heldBack } of hostUsage?.values() ?? []) heldBack.clear()
     this.sessions.set(tenant.uid, session)
     queues.setWeight(tenant.uid, tenant.weight)

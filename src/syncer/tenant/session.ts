@@ -1,5 +1,6 @@
 /** The state of one tenant while it is synced. */
 import type { KubeObject } from '../../machinery/object.ts'
+import type { WriteLocks } from '../throttle/write-locks.ts'
 import { TrustBundleWatch } from '../resources/projected/bundle-watch.ts'
 import type { Tenant } from '../types.ts'
 import type { SyncedKind } from '../resources/registry.ts'
@@ -37,6 +38,8 @@ export class Session extends CachedTenantView {
   events: SessionEvents | undefined
   /** The usage of each kind that the quota or the limits bound, from its first write on. */
   hostUsage: Map<SyncedKind, HostUsage> | undefined
+  /** The Services that API requests are writing, from the first such request on. */
+  serviceLocks: WriteLocks | undefined
   /** False while the informers replay the existing objects. */
   isReplayDone = false
   /** Whether the initial sync is complete. */

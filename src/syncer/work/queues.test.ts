@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { JumpingClock } from '../../client/clock-fixture.ts'
 import { createFairQueue } from '../../client/fair-queue.ts'
 import { tenantView } from '../fixture.ts'
-import { Queues } from './queues.ts'
+import { Queues, SessionEndedError } from './queues.ts'
 import type { Session } from '../tenant/session.ts'
 import { PendingPodLimit } from '../throttle/pending-pods.ts'
 import { releasePendingSlot } from '../lifecycle/pod/pending-slots.ts'
@@ -116,4 +116,21 @@ test('Queues lengthens the batches of a long burst, and starts the next burst wi
   assert.equal(getDelayAt(15_000), 0)
   busy.pendingPods.enter('n/pending-0')
   assert.equal(getDelayAt(16_000), 250)
+})
+
+test('Queues keeps the work of a new session when the stopped one adds the same key', async () => {
+  const queues = new Queues(() => createFairQueue())
+  const [stopped, current] = [Object.assign(session(), { stopped: true }), session()]
+  queues.addObject('down', current, 'Pod', 'n', 'p')
+  queues.addObject('down', stopped, 'Pod', 'n', 'p')
+  queues.addEdited(stopped, 'Pod', 'n', 'p')
+  assert.equal((await queues.of('down').take()).item.session, current)
+  queues.close()
+})
+
+test('Queues rejects the waiting requests when it closes', async () => {
+  const queues = new Queues(() => createFairQueue())
+  const response = queues.runRequest(session(), async () => {})
+  queues.close()
+  await assert.rejects(Promise.race([response, Promise.resolve()]), SessionEndedError)
 })

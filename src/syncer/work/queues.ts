@@ -59,7 +59,7 @@ const LONG_BURST_MS = 4000
 /** A multiple of `BATCH_INTERVAL_MS`, so that the batches of all tenants share commits. */
 const LONG_BATCH_INTERVAL_MS = 1000
 
-/** The tenant's session has ended before the request's turn, so nothing was written. */
+/** The tenant's session has ended before the host accepted the request, so the next session can send it. */
 export class SessionEndedError extends Error {}
 
 export class Queues {
@@ -102,7 +102,10 @@ export class Queues {
     }
   }
 
-  #add(queue: FairQueue<Work>, uid: string, key: string, work: Work): void {
+  /** Work of a stopped session never runs, and would replace the next session's work with the same key. */
+  #add(queue: FairQueue<Work>, key: string, work: Work): void {
+    if (work.session.stopped) return
+    const { uid } = work.session.tenant
     if (queue === this.#queues.down) this.#onQueued?.(key, work)
     if (this.#isLowPriority) queue.addOld(uid, key, work)
     // A pod's own token is due only once its kubelet waits for it, so it overtakes the pods that are not on the host yet.
@@ -110,9 +113,13 @@ export class Queues {
     else queue.add(uid, key, work)
   }
 
+  #addAfter(queue: FairQueue<Work>, key: string, work: Work, delayMs: number): void {
+    if (!work.session.stopped) queue.addAfter(work.session.tenant.uid, key, work, delayMs)
+  }
+
   addObject(direction: 'down' | 'up', session: Session, kind: SyncedKind, namespace: string, name: string): void {
     const work = { what: 'object', session, kind, namespace, name } as const
-    this.#add(this.#queues[direction], session.tenant.uid, `${kind}/${namespace}/${name}`, work)
+    this.#add(this.#queues[direction], `${kind}/${namespace}/${name}`, work)
   }
 
   /** Queues the copy of a host object's change to the tenant. */
@@ -141,8 +148,8 @@ export class Queues {
 
   /** Queues an object after `delay` milliseconds. */
   addAfter(direction: Direction, work: Work & { readonly what: 'object' }, delay: number): void {
-    const { session, kind, namespace, name } = work
-    this.#queues[direction].addAfter(session.tenant.uid, `${kind}/${namespace}/${name}`, work, delay)
+    const { kind, namespace, name } = work
+    this.#addAfter(this.#queues[direction], `${kind}/${namespace}/${name}`, work, delay)
   }
 
   /** Runs `work` when the tenant's turn in the request queue comes. @throws SessionEndedError */
@@ -164,20 +171,20 @@ export class Queues {
    */
   addEdited(session: Session, kind: SyncedKind, namespace: string, name: string): void {
     const work = { what: 'object', session, kind, namespace, name } as const
-    this.#queues.down.addAfter(session.tenant.uid, `${kind}/${namespace}/${name}`, work, EDIT_DELAY_MS)
+    this.#addAfter(this.#queues.down, `${kind}/${namespace}/${name}`, work, EDIT_DELAY_MS)
   }
 
   addToken(session: Session, use: TokenUse): void {
-    this.#add(this.#queues.down, session.tenant.uid, `Token/${JSON.stringify(use)}`, { what: 'token', session, use })
+    this.#add(this.#queues.down, `Token/${JSON.stringify(use)}`, { what: 'token', session, use })
   }
 
   addTrustBundle(session: Session, use: TrustUse): void {
-    this.#add(this.#queues.down, session.tenant.uid, `Trust/${trustKey(use)}`, { what: 'trust', session, use })
+    this.#add(this.#queues.down, `Trust/${trustKey(use)}`, { what: 'trust', session, use })
   }
 
   addCertificate(session: Session, use: CertificateUse): void {
     const key = `Certificate/${use.namespace}/${certificateKey(use)}`
-    this.#add(this.#queues.down, session.tenant.uid, key, { what: 'certificate', session, use })
+    this.#add(this.#queues.down, key, { what: 'certificate', session, use })
   }
 
   /**
@@ -187,47 +194,47 @@ export class Queues {
    */
   addNamespace(session: Session, name: string, delay: number = NAMESPACE_CHECK_DELAY_MS): void {
     const work = { what: 'namespace', session, name } as const
-    this.#queues.down.addAfter(session.tenant.uid, `Namespace/${name}`, work, delay)
+    this.#addAfter(this.#queues.down, `Namespace/${name}`, work, delay)
   }
 
   /** Queues the mirroring of the host's Service CIDRs. */
   addServiceCidrs(session: Session): void {
-    this.#add(this.#queues.up, session.tenant.uid, 'ServiceCIDR', { what: 'ranges', session })
+    this.#add(this.#queues.up, 'ServiceCIDR', { what: 'ranges', session })
   }
 
   /** Queues the mirroring of the host's classes, CRDs and `fromHost` objects. */
   addClasses(session: Session): void {
-    this.#add(this.#queues.up, session.tenant.uid, 'Classes', { what: 'classes', session })
+    this.#add(this.#queues.up, 'Classes', { what: 'classes', session })
   }
 
   /** Queues the sync of the rules `hostServices` and `publishedServices`. */
   addSharedServices(session: Session): void {
-    this.#add(this.#queues.up, session.tenant.uid, 'SharedServices', { what: 'sharedServices', session })
+    this.#add(this.#queues.up, 'SharedServices', { what: 'sharedServices', session })
   }
 
   /** Queues the marker that ends a tenant's initial sync. */
   addInitialSyncMarker(session: Session): void {
-    this.#add(this.#queues.down, session.tenant.uid, 'InitialSyncDone', { what: 'initialSyncDone', session })
+    this.#add(this.#queues.down, 'InitialSyncDone', { what: 'initialSyncDone', session })
   }
 
   /** Queues a check of whether a mirrored volume is still needed. */
   addVolume(session: Session, name: string): void {
-    this.#add(this.#queues.up, session.tenant.uid, `PersistentVolume/${name}`, { what: 'volume', session, name })
+    this.#add(this.#queues.up, `PersistentVolume/${name}`, { what: 'volume', session, name })
   }
 
   /** @param delay milliseconds */
   addVolumeAfter(session: Session, name: string, delay: number): void {
-    this.#queues.up.addAfter(session.tenant.uid, `PersistentVolume/${name}`, { what: 'volume', session, name }, delay)
+    this.#addAfter(this.#queues.up, `PersistentVolume/${name}`, { what: 'volume', session, name }, delay)
   }
 
   addNode(session: Session, name: string): void {
-    this.#add(this.#queues.up, session.tenant.uid, `Node/${name}`, { what: 'node', session, name })
+    this.#add(this.#queues.up, `Node/${name}`, { what: 'node', session, name })
   }
 
   /** @param delay milliseconds */
   addNodeAfter(session: Session, name: string, delay: number): void {
     if (delay <= 0) this.addNode(session, name)
-    else this.#queues.up.addAfter(session.tenant.uid, `Node/${name}`, { what: 'node', session, name }, delay)
+    else this.#addAfter(this.#queues.up, `Node/${name}`, { what: 'node', session, name }, delay)
   }
 
   /** @param about the host object that the host's event is about */
@@ -236,7 +243,7 @@ export class Queues {
     if (this.#queues.events.length(uid) >= MAX_QUEUED_EVENTS) return
     const { namespace, name } = event.metadata
     const work = { what: 'event', session, kind, event, about } as const
-    this.#queues.events.addAfter(uid, `${namespace!}/${name!}`, work, this.#getBatchDelayMs(session))
+    this.#addAfter(this.#queues.events, `${namespace!}/${name!}`, work, this.#getBatchDelayMs(session))
   }
 
   setWeight(uid: string, weight: number): void {
@@ -260,5 +267,6 @@ export class Queues {
 
   close(): void {
     for (const queue of Object.values(this.#queues)) queue.close()
+    for (const reject of this.#waitingRequests.keys()) reject(new SessionEndedError())
   }
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
+import { setImmediate, setTimeout } from 'node:timers/promises'
 import { createFairQueue } from '../../../client/fair-queue.ts'
 import { Queues } from '../../work/queues.ts'
 import { ServiceRequests } from './requests.ts'
@@ -27,3 +27,19 @@ for (const dryRun of [false, true])
     await (await queues.of('requests').take()).item.run()
     assert.deepEqual((await response).warnings, ['next'])
   })
+
+test("ServiceRequests counts a request's timeout across the tenant's sessions", async () => {
+  const queues = new Queues(() => createFairQueue())
+  let now = 0
+  const requests = new ServiceRequests({
+    queues,
+    sessions: new Map([['u', { tenant: { uid: 'u' } }]]),
+    steady: () => now,
+  })
+  const response = requests.forTenant('u').allocate({ service: {}, dryRun: true })
+  await setImmediate()
+  now = 25_000
+  queues.remove('u')
+  const waited = setImmediate().then(() => setTimeout(50))
+  await assert.rejects(Promise.race([response, waited]), { code: 504 })
+})

@@ -37,7 +37,6 @@ const TENANT_START_TIMEOUT_MS = 10_000
 
 export class ServiceRequests {
   readonly #options: ServiceRequestsOptions
-  readonly #locks = new WeakMap<Session, WriteLocks>()
   /** Tenants whose API server sent a request before they were added to the syncer. */
   readonly #starting = new Map<string, PromiseWithResolvers<void>>()
 
@@ -58,23 +57,29 @@ export class ServiceRequests {
 
   /** See {@link WriteLocks.getDelay}. */
   pause(session: Session, namespace: string, name: string): number {
-    return this.#locks.get(session)?.getDelay(`${namespace}/${name}`) ?? 0
+    return session.serviceLocks?.getDelay(`${namespace}/${name}`) ?? 0
   }
 
   /** A change of the tenant's settings replaces its session, and the next session serves the waiting requests. */
   async #handleRequest(uid: string, request: RequestedService): Promise<AllocatedService> {
-    try {
-      return await this.#sendToHost(uid, request)
-    } catch (error) {
-      if (error instanceof SessionEndedError) return this.#handleRequest(uid, request)
-      throw error
+    const deadline = this.#options.steady() + HOST_TIMEOUT_MS
+    for (;;) {
+      const session = await this.#waitForSession(uid)
+      try {
+        return await this.#sendToHost(session, request, Math.max(0, deadline - this.#options.steady()))
+      } catch (error) {
+        if (!(error instanceof SessionEndedError)) throw error
+      }
     }
   }
 
-  async #sendToHost(uid: string, { service, old, dryRun }: RequestedService): Promise<AllocatedService> {
-    const session = await this.#waitForSession(uid)
+  async #sendToHost(
+    session: Session,
+    { service, old, dryRun }: RequestedService,
+    timeoutMs: number,
+  ): Promise<AllocatedService> {
     const { queues, writer } = this.#options
-    if (queues.of('requests').length(uid) >= MAX_QUEUED_REQUESTS)
+    if (queues.of('requests').length(session.tenant.uid) >= MAX_QUEUED_REQUESTS)
       throw errors.tooManyRequests(
         'too many Service requests are waiting for the host cluster, please try again later',
         1,
@@ -82,13 +87,14 @@ export class ServiceRequests {
     if (dryRun) {
       const { host, warnings } = await withHostTimeout(
         queues.runRequest(session, () => writer.dryRun(session, service, old)),
+        timeoutMs,
       )
       return { spec: specOf(host), warnings, end: () => {} }
     }
     const end = this.#lock(session, service)
     const pending: HasPendingRequest = (host) => {
       const identity = identityOf(host)!
-      return this.#locks.get(session)!.isWriting(keyOf(identity), identity.uid!)
+      return session.serviceLocks!.isWriting(keyOf(identity), identity.uid!)
     }
     const writing = queues.runRequest(session, () =>
       old === undefined ? writer.create(session, service, pending) : writer.update(session, service, old, pending),
@@ -99,7 +105,7 @@ export class ServiceRequests {
         () => end(),
       )
     try {
-      const done = await withHostTimeout(writing)
+      const done = await withHostTimeout(writing, timeoutMs)
       for (const ip of ipsOf(specOf(done.host))) this.#options.ranges.observeAllocation(ip)
       return {
         spec: specOf(done.host),
@@ -115,16 +121,18 @@ export class ServiceRequests {
 
   /** Locks a Service against the sync engine until the returned function is called. */
   #lock(session: Session, service: KubeObject): (done?: HostWrite, revision?: number) => void {
-    let locks = this.#locks.get(session)
-    if (locks === undefined) this.#locks.set(session, (locks = new WriteLocks(this.#options.steady)))
+    const { sessions, queues, steady } = this.#options
+    const locks = (session.serviceLocks ??= new WriteLocks(steady))
+    // The lock outlasts a restart of the sync, after which only the next session's caches follow the tenant.
+    const getSession = (): Session => sessions.get(session.tenant.uid) ?? session
     const { namespace, name, uid } = service.metadata as { namespace: string; name: string; uid: string }
     const key = keyOf(service.metadata)
     locks.acquire(key, uid)
     return (done, revision = 0) => {
-      const stored = (): number => Number(session.get('Service', namespace, name)?.metadata.resourceVersion ?? 0)
+      const stored = (): number => Number(getSession().get('Service', namespace, name)?.metadata.resourceVersion ?? 0)
       locks.release(key, uid, done && (() => stored() < revision || done.isCacheStale()))
       for (const direction of ['down', 'up'] as const)
-        this.#options.queues.addObject(direction, session, 'Service', namespace, name)
+        queues.addObject(direction, getSession(), 'Service', namespace, name)
     }
   }
 
@@ -145,9 +153,9 @@ export class ServiceRequests {
 const keyOf = ({ namespace, name }: ObjectMeta): string => `${namespace!}/${name!}`
 
 /** @throws StatusError 504 on timeout */
-async function withHostTimeout<T>(work: Promise<T>): Promise<T> {
+async function withHostTimeout<T>(work: Promise<T>, timeoutMs: number): Promise<T> {
   const over = new AbortController()
-  const late = sleep(HOST_TIMEOUT_MS, undefined, { ref: false, signal: over.signal }).then(() => {
+  const late = sleep(timeoutMs, undefined, { ref: false, signal: over.signal }).then(() => {
     throw errors.timeout('the host cluster did not respond in time, so the Service was not written; try again')
   })
   late.catch(() => {})

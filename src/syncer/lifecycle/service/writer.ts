@@ -21,6 +21,7 @@ import { keepHostAdditions } from '../../resources/host-additions.ts'
 import { translateHostError } from '../../translate/host-errors.ts'
 import type { HostNamespaces } from '../../host/namespaces.ts'
 import type { HostQuota } from '../../work/host-quota.ts'
+import { SessionEndedError } from '../../work/queues.ts'
 import type { HookContext } from '../hooks.ts'
 import type { Session } from '../../tenant/session.ts'
 
@@ -208,7 +209,7 @@ export class ServiceWriter {
     const end = this.#monotonicNow() + DELETION_WAIT_MS
     for (let retries = 0; ; retries++) {
       const pause = computeBackoffMs(retries, 10, 500)
-      if (session.stopped) throw errors.serviceUnavailable('the virtual cluster is being stopped')
+      if (session.stopped) throw new SessionEndedError()
       try {
         return await write()
       } catch (error) {
