@@ -250,6 +250,35 @@ describe('TimeSlicer', () => {
     assert.ok(had >= 4 && had <= 8, loop.log.join(' '))
   })
 
+  /** Runs tenants for 600 ms. Sockets and commits take `unattributedMs` after each round in which a step ran. */
+  async function runWithUnattributedTime(stepsMs: Record<string, number>, unattributedMs: number) {
+    const loop = new Loop(0.5, 0.15)
+    const starts = Object.entries(stepsMs).map(async ([id, stepMs]) => {
+      const times: number[] = []
+      while (loop.now < 600) {
+        await loop.timeSlicer.enter(id)
+        times.push(loop.now)
+        loop.now += stepMs
+      }
+      return times
+    })
+    for (let before = 0; await loop.poll(); before = loop.now) if (loop.now > before) loop.now += unattributedMs
+    return Promise.all(starts)
+  }
+
+  test('a tenant in debt is not charged for the unattributed time of the tenants that run meanwhile', async () => {
+    for (const times of await runWithUnattributedTime({ a: 3, b: 1, c: 1, d: 1 }, 1)) {
+      const longestWaitMs = Math.max(...times.slice(1).map((at, i) => at - times[i]!))
+      assert.ok(longestWaitMs < 50, `a tenant waited for ${longestWaitMs} ms`)
+    }
+  })
+
+  test('unattributed time of later rounds doubles the debt of the tenant that used the most', async () => {
+    const [heavy] = await runWithUnattributedTime({ heavy: 5, light: 0.2 }, 1)
+    // Each step of 5 ms is followed by a wait of twice that.
+    assert.equal(Math.round(600 / heavy!.length), 15)
+  })
+
   test("urgent work precedes its tenant's other work", async () => {
     const loop = new Loop(1)
     const all = [...Array.from({ length: 5 }, (_, i) => loop.work('x', 1, 1 + i)), loop.work('x', 1, 0.25, true)]

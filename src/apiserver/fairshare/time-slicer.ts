@@ -100,6 +100,8 @@ interface Tenant {
   spent: number
   /** Milliseconds that the tenant has used in this round. */
   used: number
+  /** The milliseconds of unattributed time that the tenant's own work can still account for. */
+  liable: number
   readonly lines: Readonly<Record<WorkKind, Line>>
   /** Whether the work that was resumed last was urgent. */
   wasUrgent: boolean
@@ -274,7 +276,7 @@ export class TimeSlicer {
     let tenant = this.#tenants.get(id)
     if (tenant === undefined) {
       const lines = { urgent: new Line(), ordinary: new Line(), background: new Line() }
-      tenant = { id, spent: 0, used: 0, lines, wasUrgent: false, wasOrdinary: false }
+      tenant = { id, spent: 0, used: 0, liable: 0, lines, wasUrgent: false, wasOrdinary: false }
       this.#tenants.set(id, tenant)
     }
     return tenant
@@ -330,11 +332,20 @@ export class TimeSlicer {
     if (this.#until === Infinity) this.#charge(this.#clock())
   }
 
-  /** A single tenant is never penalized, because no other tenant would use the time. */
+  /**
+   * Charges the unattributed time. Only a tenant's own work makes it liable: a charge that follows the debt alone would grow
+   * while the tenant waits, for as long as others run. A single tenant is never penalized, because no other would use the time.
+   */
   #settle(): void {
     let most: Tenant | undefined
-    for (const tenant of this.#tenants.values()) if (most === undefined || tenant.spent > most.spent) most = tenant
-    if (most !== undefined && this.#slice < this.#alone) most.spent += Math.min(most.spent, this.#nobodys)
+    for (const tenant of this.#tenants.values()) {
+      tenant.liable = Math.min(tenant.spent, tenant.liable + tenant.used)
+      if (most === undefined || tenant.liable > most.liable) most = tenant
+    }
+    if (most === undefined || this.#slice >= this.#alone) return
+    const charged = Math.min(most.liable, this.#nobodys)
+    most.spent += charged
+    most.liable -= charged
   }
 
   /** Starts a round after an I/O poll: each tenant gets a slice. */
