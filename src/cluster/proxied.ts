@@ -47,7 +47,7 @@ export class ProxiedListener implements ProxiedConnections {
 }
 
 export function rejectMoved(exchange: Exchange): Promise<void> {
-  return rejectUnavailable(exchange, 'the API server is stopping or moving to another replica; try again')
+  return rejectUnavailable(exchange, 'the API server is stopping or moving to another engine or replica; try again')
 }
 
 /** Clients repeat a request that gets a Retry-After. */

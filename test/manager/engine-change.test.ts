@@ -7,12 +7,14 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { syncPods } from '../support/barrier.ts'
 import { eventually } from '../support/eventually.ts'
-import { SKIP_VARIANT } from '../support/kubernetes.ts'
+import { Kubectl } from '../support/kubectl.ts'
+import { findKubectl, SKIP_VARIANT, skipWithout } from '../support/kubernetes.ts'
 import { at, deploy, ManagedHost } from '../support/managers.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
 import { findChildByTitle } from '../support/process-title.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 
+const program = findKubectl()
 const inDefault = { namespace: 'default' }
 
 for (const store of ['sqlite', 'postgres', 'memory'])
@@ -79,3 +81,40 @@ for (const store of ['sqlite', 'postgres', 'memory'])
       await checkEngine('packed')
     },
   )
+
+test(
+  'a change of the engine fails no Service write of kubectl',
+  { skip: skipWithout(program, 'kubectl') },
+  async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const cli = cleanup.use(new Tenantry())
+    const host = cleanup.use(await ManagedHost.start())
+    writeFileSync(host.path('kubeconfig'), host.kubeconfig)
+    const { child } = await cli.start(`manager --kubeconfig ${host.path('kubeconfig')} --data-dir ${host.path('data')}`)
+    cleanup.defer(async () => void (await end(child, 'SIGTERM')))
+    await host.create('moving')
+    await host.phase('moving', 'Running')
+    const { data } = await host.client.get(resources.secrets, 'moving-kubeconfig', at)
+    const kubectl = cleanup.use(new Kubectl(program!, Buffer.from(data.kubeconfig, 'base64').toString()))
+    const countOnHost = async (prefix: string) =>
+      (await host.client.list(resources.services)).items.filter(({ metadata }) => metadata.name.startsWith(prefix))
+        .length
+
+    for (const engine of ['dedicated', 'packed']) {
+      const writes = ['a', 'b'].map((writer) => {
+        const items = Array.from({ length: 50 }, (_, i) => ({
+          apiVersion: 'v1',
+          kind: 'Service',
+          metadata: { name: `${engine}-${writer}${i}` },
+          spec: { ports: [{ port: 80 }] },
+        }))
+        const stdin = JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
+        return kubectl.try('create --validate=false -f -', { stdin })
+      })
+      await eventually('the first Service is on the host', async () => (await countOnHost(engine)) > 0)
+      await host.client.patch(resources.virtualclusters, 'moving', { type: 'merge', body: { spec: { engine } } }, at)
+      for (const { code, stderr } of await Promise.all(writes)) assert.equal(code, 0, stderr)
+      await eventually('each Service is on the host once', async () => (await countOnHost(engine)) === 100)
+    }
+  },
+)

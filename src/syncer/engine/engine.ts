@@ -244,7 +244,6 @@ export class Engine {
     for (const { heldBack } of hostUsage?.values() ?? []) heldBack.clear()
     this.sessions.set(tenant.uid, session)
     queues.setWeight(tenant.uid, tenant.weight)
-    this.lifecycle.serviceRequests.notifyStarted(tenant.uid)
     // The tenant may have used another version of a custom resource before.
     if (hasOwnRules(tenant, this.#rules) || session.kinds.custom.length > 0) await this.hostContext.watchFor(tenant)
     await session.ready()

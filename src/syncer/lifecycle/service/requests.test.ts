@@ -28,6 +28,23 @@ for (const dryRun of [false, true])
     assert.deepEqual((await response).warnings, ['next'])
   })
 
+test('ServiceRequests rejects waiting and later requests at once, for a retry, when the sync has stopped', async () => {
+  const queues = new Queues(() => createFairQueue())
+  const sessions = new Map([['u', { tenant: { uid: 'u' } }]])
+  const requests = new ServiceRequests({ queues, sessions, steady: () => 0 })
+  const allocate = () =>
+    requests
+      .forTenant('u')
+      .allocate({ service: {}, dryRun: true })
+      .catch(({ status }) => [status.code, status.details.retryAfterSeconds])
+  const waiting = allocate()
+  await setImmediate()
+  sessions.delete('u')
+  queues.remove('u')
+  for (const response of [waiting, allocate()])
+    assert.deepEqual(await Promise.race([response, setImmediate('waits')]), [503, 1])
+})
+
 test("ServiceRequests counts a request's timeout across the tenant's sessions", async () => {
   const queues = new Queues(() => createFairQueue())
   let now = 0

@@ -32,13 +32,9 @@ export interface ServiceRequestsOptions {
 const MAX_QUEUED_REQUESTS = 256
 /** How long a request waits for the host's response. */
 const HOST_TIMEOUT_MS = 25_000
-/** How long a request waits for a tenant that is still starting. */
-const TENANT_START_TIMEOUT_MS = 10_000
 
 export class ServiceRequests {
   readonly #options: ServiceRequestsOptions
-  /** Tenants whose API server sent a request before they were added to the syncer. */
-  readonly #starting = new Map<string, PromiseWithResolvers<void>>()
 
   constructor(options: ServiceRequestsOptions) {
     this.#options = options
@@ -47,12 +43,6 @@ export class ServiceRequests {
   /** Returns the `ServiceHost` for one tenant's API server. */
   forTenant(uid: string): ServiceHost {
     return { allocate: (request) => this.#handleRequest(uid, request) }
-  }
-
-  /** Resumes the requests that wait for this tenant to be added. */
-  notifyStarted(uid: string): void {
-    this.#starting.get(uid)?.resolve()
-    this.#starting.delete(uid)
   }
 
   /** See {@link WriteLocks.getDelay}. */
@@ -64,7 +54,7 @@ export class ServiceRequests {
   async #handleRequest(uid: string, request: RequestedService): Promise<AllocatedService> {
     const deadline = this.#options.steady() + HOST_TIMEOUT_MS
     for (;;) {
-      const session = await this.#waitForSession(uid)
+      const session = this.#getSession(uid)
       try {
         return await this.#sendToHost(session, request, Math.max(0, deadline - this.#options.steady()))
       } catch (error) {
@@ -136,17 +126,14 @@ export class ServiceRequests {
     }
   }
 
-  async #waitForSession(uid: string): Promise<Session> {
-    const { sessions } = this.#options
-    if (!sessions.has(uid)) {
-      let starting = this.#starting.get(uid)
-      if (starting === undefined) this.#starting.set(uid, (starting = Promise.withResolvers()))
-      await Promise.race([starting.promise, sleep(TENANT_START_TIMEOUT_MS, undefined, { ref: false })])
-    }
-    const session = sessions.get(uid)
-    if (session === undefined || session.stopped)
-      throw errors.serviceUnavailable('the host cluster is not connected yet, please try again later')
-    return session
+  /** A request must not wait for a session: its control plane may be stopping, and would drop the connection. */
+  #getSession(uid: string): Session {
+    const session = this.#options.sessions.get(uid)
+    if (session !== undefined && !session.stopped) return session
+    throw errors.serviceUnavailable(
+      'the Service was not written, because the sync to the host cluster is stopped; try again, or see the status of the VirtualCluster',
+      1,
+    )
   }
 }
 
