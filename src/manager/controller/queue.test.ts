@@ -65,6 +65,12 @@ test('ReconcileQueue logs a failure, unless the VirtualCluster itself is gone', 
   assert.deepEqual(await readWarnings(t, notFound('source')), ['virtual cluster team/t-0 is not ready yet'])
 })
 
+test('ReconcileQueue logs a conflict, unless the VirtualCluster itself has been edited', async (t) => {
+  const conflict = (resource) => errors.conflict({ group: '', resource }, 't-0', 'modified')
+  assert.deepEqual(await readWarnings(t, conflict('virtualclusters')), [])
+  assert.deepEqual(await readWarnings(t, conflict('services')), ['virtual cluster team/t-0 is not ready yet'])
+})
+
 test('ReconcileQueue logs the failure of a deletion as such', async (t) => {
   const warnings = await readWarnings(t, new Error('refused'), { deletionTimestamp: '2030-01-01T00:00:00Z' })
   assert.deepEqual(warnings, ['virtual cluster team/t-0 is not deleted yet'])

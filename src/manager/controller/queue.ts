@@ -168,7 +168,7 @@ export class ReconcileQueue {
     } catch (error) {
       if (signal.aborted) return
       const state = object !== undefined && object.metadata.deletionTimestamp === undefined ? 'ready' : 'deleted'
-      if (!isGone(error, item))
+      if (!isOutdated(error, item))
         log.warn(`virtual cluster ${flow} is not ${state} yet`, { error: getErrorMessage(error) })
       queue.retry(flow, key, item)
     } finally {
@@ -177,9 +177,9 @@ export class ReconcileQueue {
   }
 }
 
-/** A reconciliation can start from the cache after the host has removed the VirtualCluster. */
-function isGone(error: unknown, { name }: Owner): boolean {
-  if (!isReason(error, 'NotFound')) return false
+/** A reconciliation can start from the cache after the VirtualCluster has been edited or removed. */
+function isOutdated(error: unknown, { name }: Owner): boolean {
+  if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) return false
   const { details } = error.status
   return details?.kind === 'virtualclusters' && details.name === name
 }
