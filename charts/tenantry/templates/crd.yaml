@@ -1108,7 +1108,7 @@ spec:
                       description: The problem with the stored data to which the annotation tenantry.dev/lost-state would apply.
                 engine:
                   type: object
-                  description: 'With spec.engine auto: the engine that has last served. The next manager starts with it.'
+                  description: 'With spec.engine auto: the engine that has last served. The next manager starts with it. After a pause or a sleep, only the size decides.'
                   properties:
                     name:
                       type: string

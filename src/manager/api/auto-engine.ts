@@ -20,7 +20,8 @@ export interface EngineStatus {
 
 export const ENGINE_STATUS_SCHEMA = {
   type: 'object',
-  description: 'With spec.engine auto: the engine that has last served. The next manager starts with it.',
+  description:
+    'With spec.engine auto: the engine that has last served. The next manager starts with it. After a pause or a sleep, only the size decides.',
   properties: {
     name: { type: 'string', enum: ENGINE_NAMES, description: 'The engine.' },
     reason: {
