@@ -266,12 +266,6 @@ export class TimeSlicer {
     this.#last = id
   }
 
-  /** Charges a tenant for milliseconds of work that could not request a time slice. */
-  charge(id: string, milliseconds: number): void {
-    if (!this.#open) this.#start()
-    this.#tenant(id).spent += milliseconds
-  }
-
   #tenant(id: string): Tenant {
     let tenant = this.#tenants.get(id)
     if (tenant === undefined) {
