@@ -137,12 +137,13 @@ class DeficitQueue<K> implements FairQueue<K> {
     this.#arm()
   }
 
-  retry(flow: string, name: string, item: K): void {
-    if (this.#closed) return
+  retry(flow: string, name: string, item: K): number {
+    if (this.#closed) return 0
     const key = this.#key(flow, name, item)
     const backOff = computeBackoffMs(key.failures, this.#baseDelay, this.#maxDelay)
     key.failures++
     this.addAfter(flow, name, item, Math.max(backOff, this.#reserve(key.flow)))
+    return key.failures
   }
 
   forget(flow: string, name: string): void {

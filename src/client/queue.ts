@@ -21,8 +21,8 @@ export interface FairQueue<K> {
   addOld(flow: string, key: string, item: K): void
   /** Adds after a delay in milliseconds; an earlier due time wins. */
   addAfter(flow: string, key: string, item: K, delay: number): void
-  /** Adds a key after its back-off: 5 ms, doubled for each failure since `forget`, at most 30 s. */
-  retry(flow: string, key: string, item: K): void
+  /** Adds a key after its back-off: 5 ms, doubled for each failure since `forget`, at most 30 s. Returns the failure count. */
+  retry(flow: string, key: string, item: K): number
   /** Resets the back-off of a key. */
   forget(flow: string, key: string): void
   /** Returns the next item in fair order, or undefined after `close`. */

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setImmediate as yieldToOthers } from 'node:timers/promises'
+import { setImmediate as yieldToOthers, setTimeout as sleep } from 'node:timers/promises'
 import { createFairQueue } from '../../client/fair-queue.ts'
 import { errors } from '../../machinery/status.ts'
 import { ReconcileQueue } from './queue.ts'
 
-function startQueue(t, { count, workers = 2, metadata = {}, clock = { steady: () => 0 }, reconcile, log }) {
-  const queue = new ReconcileQueue({ queue: createFairQueue(), clock, log, runIfHeld: (_, work) => work(t.signal) })
+function startQueue(t, { count, workers = 2, metadata = {}, clock = { steady: () => 0 }, backoff, reconcile, log }) {
+  const runIfHeld = (_, work) => work(t.signal)
+  const queue = new ReconcileQueue({ queue: createFairQueue(backoff), clock, log, runIfHeld })
   for (let i = 0; i < count; i++) queue.add({ namespace: 'team', name: `t-${i}` })
   queue.start(workers, {
     reconciler: { reconcile },
@@ -69,6 +70,19 @@ test('ReconcileQueue logs a conflict, unless the VirtualCluster itself has been 
   const conflict = (resource) => errors.conflict({ group: '', resource }, 't-0', 'modified')
   assert.deepEqual(await readWarnings(t, conflict('virtualclusters')), [])
   assert.deepEqual(await readWarnings(t, conflict('services')), ['virtual cluster team/t-0 is not ready yet'])
+})
+
+test('ReconcileQueue logs a conflict on the VirtualCluster that ten retries have not resolved', async (t) => {
+  let attempts = 0
+  const reconcile = async () => {
+    attempts++
+    throw errors.conflict({ group: 'tenantry.dev', resource: 'virtualclusters' }, 't-0', 'modified')
+  }
+  const warnings = []
+  const log = { warn: (message) => warnings.push(`${attempts}: ${message}`) }
+  startQueue(t, { count: 1, backoff: { maxDelay: 1 }, log, reconcile })
+  while (attempts < 12) await sleep(1)
+  assert.equal(warnings[0], '11: virtual cluster team/t-0 is not ready yet')
 })
 
 test('ReconcileQueue logs the failure of a deletion as such', async (t) => {

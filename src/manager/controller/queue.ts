@@ -45,6 +45,8 @@ export interface WorkerContext {
 const TICK_BUDGET_MS = 10
 /** How many clusters to add in one tick. It is large, because a waiting client can advance only a queued cluster. */
 export const ENQUEUE_BATCH_SIZE = 250
+/** The back-off after this many failures adds up to 5 s. A cache that is still outdated then has a fault. */
+const MAX_QUIET_FAILURES = 10
 /** Each VirtualCluster is a flow of the queue, with this one key. */
 const KEY = 'virtualcluster'
 const toFlow = ({ namespace, name }: Owner): string => `${namespace}/${name}`
@@ -168,9 +170,9 @@ export class ReconcileQueue {
     } catch (error) {
       if (signal.aborted) return
       const state = object !== undefined && object.metadata.deletionTimestamp === undefined ? 'ready' : 'deleted'
-      if (!isOutdated(error, item))
+      const failures = queue.retry(flow, key, item)
+      if (!isOutdated(error, item) || failures > MAX_QUIET_FAILURES)
         log.warn(`virtual cluster ${flow} is not ${state} yet`, { error: getErrorMessage(error) })
-      queue.retry(flow, key, item)
     } finally {
       taken.done()
     }
