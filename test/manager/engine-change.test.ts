@@ -17,26 +17,36 @@ import { end, Tenantry } from '../support/tenantry.ts'
 const program = findKubectl()
 const inDefault = { namespace: 'default' }
 
+/** Starts a host, a manager process and the virtual cluster `moving`. */
+async function startCluster(cleanup: AsyncDisposableStack, storeFlags = '') {
+  const cli = cleanup.use(new Tenantry())
+  const host = cleanup.use(await ManagedHost.start())
+  writeFileSync(host.path('kubeconfig'), host.kubeconfig)
+  const startManager = async () => {
+    const flags = `--kubeconfig ${host.path('kubeconfig')} --data-dir ${host.path('data')} ${storeFlags}`
+    const { child } = await cli.start(`manager ${flags}`.trimEnd())
+    return cleanup.adopt(child, async () => void (await end(child, 'SIGTERM')))
+  }
+  const firstManager = await startManager()
+  await host.create('moving')
+  await host.phase('moving', 'Running')
+  const { data } = await host.client.get(resources.secrets, 'moving-kubeconfig', at)
+  const setEngine = (engine: string) =>
+    host.client.patch(resources.virtualclusters, 'moving', { type: 'merge', body: { spec: { engine } } }, at)
+  return { host, firstManager, startManager, setEngine, kubeconfig: Buffer.from(data.kubeconfig, 'base64').toString() }
+}
+
 for (const store of ['sqlite', 'postgres', 'memory'])
   test(
     `a change of the engine keeps every acknowledged write, the kubeconfig and the pods on ${store}`,
     { skip: (store !== 'sqlite' && SKIP_VARIANT) || (store === 'postgres' && skipWithoutPostgres()) },
     async () => {
       await using cleanup = new AsyncDisposableStack()
-      const cli = cleanup.use(new Tenantry())
-      const host = cleanup.use(await ManagedHost.start())
       const url = store === 'postgres' && (await cleanup.use(await PostgresServer.start()).createDatabase())
-      writeFileSync(host.path('kubeconfig'), host.kubeconfig)
-      const startManager = async () => {
-        const flags = `--kubeconfig ${host.path('kubeconfig')} --data-dir ${host.path('data')} --store ${store}`
-        const { child } = await cli.start(`manager ${flags}${url ? ` --database-url ${url}` : ''}`)
-        return cleanup.adopt(child, async () => void (await end(child, 'SIGTERM')))
-      }
-      let manager = await startManager()
-      await host.create('moving')
-      await host.phase('moving', 'Running')
-      const { data } = await host.client.get(resources.secrets, 'moving-kubeconfig', at)
-      const tenant = new HttpsClient(parseKubeconfig(Buffer.from(data.kubeconfig, 'base64').toString()))
+      const storeFlags = `--store ${store}${url ? ` --database-url ${url}` : ''}`
+      const { host, firstManager, startManager, setEngine, kubeconfig } = await startCluster(cleanup, storeFlags)
+      let manager = firstManager
+      const tenant = new HttpsClient(parseKubeconfig(kubeconfig))
       cleanup.defer(() => tenant.close())
       await deploy(tenant)
       const synced = await host.listSyncedObjects()
@@ -48,8 +58,6 @@ for (const store of ['sqlite', 'postgres', 'memory'])
         await tenant.create(resources.configmaps, { metadata: { name } }, inDefault)
         return acknowledged.push(name)
       }
-      const setEngine = (engine: string) =>
-        host.client.patch(resources.virtualclusters, 'moving', { type: 'merge', body: { spec: { engine } } }, at)
       const checkEngine = async (engine: string) => {
         await eventually(`the ${engine} engine runs`, async () => {
           await write()
@@ -87,15 +95,8 @@ test(
   { skip: skipWithout(program, 'kubectl') },
   async () => {
     await using cleanup = new AsyncDisposableStack()
-    const cli = cleanup.use(new Tenantry())
-    const host = cleanup.use(await ManagedHost.start())
-    writeFileSync(host.path('kubeconfig'), host.kubeconfig)
-    const { child } = await cli.start(`manager --kubeconfig ${host.path('kubeconfig')} --data-dir ${host.path('data')}`)
-    cleanup.defer(async () => void (await end(child, 'SIGTERM')))
-    await host.create('moving')
-    await host.phase('moving', 'Running')
-    const { data } = await host.client.get(resources.secrets, 'moving-kubeconfig', at)
-    const kubectl = cleanup.use(new Kubectl(program!, Buffer.from(data.kubeconfig, 'base64').toString()))
+    const { host, setEngine, kubeconfig } = await startCluster(cleanup)
+    const kubectl = cleanup.use(new Kubectl(program!, kubeconfig))
     const countOnHost = async (prefix: string) =>
       (await host.client.list(resources.services)).items.filter(({ metadata }) => metadata.name.startsWith(prefix))
         .length
@@ -112,7 +113,7 @@ test(
         return kubectl.try('create --validate=false -f -', { stdin })
       })
       await eventually('the first Service is on the host', async () => (await countOnHost(engine)) > 0)
-      await host.client.patch(resources.virtualclusters, 'moving', { type: 'merge', body: { spec: { engine } } }, at)
+      await setEngine(engine)
       for (const { code, stderr } of await Promise.all(writes)) assert.equal(code, 0, stderr)
       await eventually('each Service is on the host once', async () => (await countOnHost(engine)) === 100)
     }
