@@ -7,14 +7,15 @@ import { CliError } from '../operations/errors.ts'
 
 /**
  * Runs this program again with other arguments, in a new session. Resolves with the child's readiness message.
- * @param log receives the child's output
+ * @param log receives the child's output after that of earlier runs, which may explain a crash
  * @throws CliError with the child's error message if it exits before it is ready
  */
 export async function runInBackground(words: readonly string[], log: string): Promise<string> {
   mkdirSync(dirname(log), { recursive: true, mode: 0o700 })
-  closeSync(openSync(log, 'w', 0o600))
+  rotateIfFull(log)
+  const earlierBytes = measureLog(log)
   // Append mode keeps writes at the end of the file after `rotateLog` has truncated it.
-  const output = openSync(log, 'a')
+  const output = openSync(log, 'a', 0o600)
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...words], {
     detached: true,
     stdio: ['ignore', output, output, 'ipc'],
@@ -27,7 +28,8 @@ export async function runInBackground(words: readonly string[], log: string): Pr
   })
   if (typeof result === 'number')
     throw new CliError(
-      readFileSync(log, 'utf8')
+      readFileSync(log)
+        .toString('utf8', earlierBytes)
         .trim()
         .replace(/^[^]*^tenantry: /m, ''),
       result,
@@ -49,9 +51,15 @@ const CHECK_INTERVAL_MS = 60_000
 
 /** Rotates an open log by copying it to `LOG.1` and truncating it. The returned function stops the rotation. */
 export function rotateLog(log: string, clock: Clock): () => void {
-  return every(clock, CHECK_INTERVAL_MS, () => {
-    if ((statSync(log, { throwIfNoEntry: false })?.size ?? 0) <= MAX_LOG_BYTES) return
-    copyFileSync(log, `${log}.1`)
-    truncateSync(log)
-  })
+  return every(clock, CHECK_INTERVAL_MS, () => rotateIfFull(log))
+}
+
+function rotateIfFull(log: string): void {
+  if (measureLog(log) <= MAX_LOG_BYTES) return
+  copyFileSync(log, `${log}.1`)
+  truncateSync(log)
+}
+
+function measureLog(log: string): number {
+  return statSync(log, { throwIfNoEntry: false })?.size ?? 0
 }

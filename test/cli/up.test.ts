@@ -39,6 +39,17 @@ suite('up and down', () => {
     assert.deepEqual(await cli.run('down'), { code: 0, stdout: '', stderr: '"tenantry up" is not running\n' })
   })
 
+  test('up keeps the log of earlier runs, and reports only its own error', async () => {
+    const readLog = () => readFileSync(join(cli.home, 'one', 'up.log'), 'utf8')
+    assert.equal((await up('one')).code, 0)
+    const second = await up('one')
+    assert.notEqual(second.code, 0)
+    assert.match(second.stderr, /^tenantry: /)
+    assert.doesNotMatch(second.stderr, /tenantry is ready/)
+    assert.equal(readLog().match(/^tenantry is ready/gm)?.length, 2)
+    assert.equal((await cli.run('down')).code, 0)
+  })
+
   test('what goes wrong behind a command is its error', async () => {
     writeFileSync(join(cli.home, 'file'), '')
     const { code, stderr } = await up('file/data')
