@@ -1,7 +1,9 @@
 /** `spec.engine` changes on a running virtual cluster. */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { connect } from 'node:tls'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
@@ -119,3 +121,33 @@ test(
     }
   },
 )
+
+test('a change of the engine resets no connection that is being established', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, setEngine, kubeconfig } = await startCluster(cleanup)
+  const { hostname, port } = new URL(parseKubeconfig(kubeconfig).server)
+  const failures: string[] = []
+  let target: string | undefined = 'packed'
+  const keepConnecting = async () => {
+    while (target !== undefined) {
+      const socket = connect({ host: hostname, port: Number(port), rejectUnauthorized: false })
+      const handshake = once(socket, 'secureConnect', { signal: AbortSignal.timeout(60_000) })
+      await handshake.catch(({ code }) => failures.push(`${code} on the way to ${target}`))
+      socket.destroy()
+    }
+  }
+  const clients = Promise.all(Array.from({ length: 16 }, keepConnecting))
+  try {
+    for (target of Array.from({ length: 16 }, (_, i) => (i % 2 === 0 ? 'dedicated' : 'packed'))) {
+      await setEngine(target)
+      await eventually(`the ${target} engine runs`, async () => {
+        const { metadata, status } = await host.get('moving')
+        return status!.observedGeneration === metadata.generation
+      })
+    }
+  } finally {
+    target = undefined
+    await clients
+  }
+  assert.deepEqual(failures, [])
+})

@@ -15,6 +15,8 @@ export class Forwarder implements ProxiedConnections {
   readonly #proxy: ApiProxy
   readonly #yieldIfDue: () => Promise<void> | undefined
   readonly #ids = new Map<Socket, string>()
+  /** The connections that the pod has not accepted or refused yet. */
+  readonly #arrivals = new Set<Promise<unknown>>()
   #lastId = 0
   #isStopped = false
 
@@ -43,7 +45,10 @@ export class Forwarder implements ProxiedConnections {
     const from = String(++this.#lastId)
     this.#ids.set(socket, from)
     socket.once('close', () => this.#ids.delete(socket))
-    void callPeer(this.#pod, { type: 'forward', cluster: '', client, from }, TIMEOUTS).then((upstream) => {
+    const arrival = callPeer(this.#pod, { type: 'forward', cluster: '', client, from }, TIMEOUTS)
+    this.#arrivals.add(arrival)
+    void arrival.then((upstream) => {
+      this.#arrivals.delete(arrival)
       if (upstream === undefined) return void socket.destroy()
       // The pod cannot know that this replica was evicted, so the check applies to each piece of a request.
       socket.on('data', () => {
@@ -53,6 +58,11 @@ export class Forwarder implements ProxiedConnections {
       })
       spliceToPeer(socket, upstream, this.#yieldIfDue)
     })
+  }
+
+  /** Resolves when the pod has accepted or refused each connection that is on its way. */
+  async waitForArrivals(): Promise<void> {
+    await Promise.all(this.#arrivals)
   }
 
   /** A failure means that the link has closed, and with it all connections. */

@@ -18,6 +18,8 @@ export interface RemoteProcess extends AsyncDisposable {
   readonly programs: KubernetesOptions['programs'] | undefined
   /** See `ControlPlane.adopt`. */
   readonly adopt?: (socket: Socket) => void
+  /** Resolves when the process has received each socket that was passed to `adopt`. */
+  readonly waitForAdoptions?: () => Promise<void>
   /** Called when the control plane runs. */
   onStarted(): void
 }

@@ -137,9 +137,19 @@ export class RemotePlane implements ControlPlane {
     return new HttpsClient({ server: this.#apiUrl, tlsServerName: 'localhost' }, options)
   }
 
+  /** The call `stop` would overtake the connections that are on their way, and a stopping process resets those. */
+  async #waitForArrivals(): Promise<void> {
+    const { remote } = this.#session
+    const expired = Promise.withResolvers<void>()
+    const cancel = this.#clock.after(STOP_TIMEOUT_MS, expired.resolve)
+    const arrived = Promise.all([this.connections.waitForArrivals(), remote.waitForAdoptions?.()])
+    await Promise.race([arrived, remote.link.closed, expired.promise])
+    cancel()
+  }
+
   async #stop(): Promise<void> {
     const { remote, loan } = this.#session
-    await Promise.all([this.client.close(), this.admin.close()])
+    await Promise.all([this.client.close(), this.admin.close(), this.#waitForArrivals()])
     const response = await remote.link.call('stop', undefined, STOP_TIMEOUT_MS).catch(() => undefined)
     if (response !== undefined) this.connections.markStopped()
     this.#stopped = { response, at: this.#clock.steady() }

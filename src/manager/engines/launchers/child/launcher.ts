@@ -1,5 +1,6 @@
 /** Gives each dedicated control plane a child process, which exits with its link. */
 import { once } from 'node:events'
+import type { Socket } from 'node:net'
 import { systemClock, type Clock } from '../../../../client/clock.ts'
 import type { ControlPlaneSpec, MissingPrograms, PodChoice } from '../../engine.ts'
 import type { Launcher, RemoteProcess } from '../../remote/launcher.ts'
@@ -45,12 +46,23 @@ export class ChildLauncher implements Launcher {
       return exit.finally(() => clearTimeout(timer))
     }
     const link = new Link<PodCalls>(getLinkSocket(child)!, systemClock, 'pipe')
+    // Node sends one socket at a time, and drops the rest of its queue without a callback if the process exits.
+    const unsent = new Set<Socket>()
+    void exit.then(() => unsent.forEach((socket) => socket.destroy()))
     return {
       link,
       host: '127.0.0.1',
       programs: kubernetes && { directory: this.#programs.getDirectory(kubernetes.version) },
       ended: link.closed.then(async (reason) => `its process exited with ${await waitForExit()} (${reason})`),
-      adopt: (socket) => void child.send('connection', socket, { keepOpen: true }, () => socket.destroy()),
+      adopt(socket) {
+        unsent.add(socket)
+        child.send('connection', socket, { keepOpen: true }, () => {
+          unsent.delete(socket)
+          socket.destroy()
+        })
+      },
+      // Node holds a message back until the process has acknowledged the sockets before it.
+      waitForAdoptions: () => new Promise((resolve) => child.send('flush', () => resolve())),
       onStarted: () => this.#pool.prepare(),
       [Symbol.asyncDispose]: async () => void (await waitForExit()),
     }
