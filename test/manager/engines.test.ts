@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { mock, test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
-import { buildSpec, createEngineOptions, testEngine } from '../../src/manager/engines/engine.suite.ts'
+import { buildSpec, createEngineOptions, holdConnections, testEngine } from '../../src/manager/engines/engine.suite.ts'
 import { ChildLauncher } from '../../src/manager/engines/launchers/child/launcher.ts'
 import { PodLauncher } from '../../src/manager/engines/launchers/pod/launcher.ts'
 import { PackedEngine } from '../../src/manager/engines/packed/engine.ts'
@@ -12,6 +12,7 @@ import { POD_TEMPLATE_NAME } from '../../src/manager/engines/remote/protocol.ts'
 import { startHost } from '../../src/manager/setup.ts'
 import { startPod } from '../compatibility/control-plane-pod.ts'
 import { eventually } from '../support/eventually.ts'
+import { SKIP_VARIANT } from '../support/kubernetes.ts'
 import { findChildByTitle } from '../support/process-title.ts'
 
 /** The test decides when the last started cluster leaves memory. */
@@ -32,17 +33,36 @@ testEngine('packed engine', async (options) => {
   return { engine, spec: buildSpec('packed'), crash }
 })
 
+function createChildEngine(options) {
+  const neverStartsSpare = { after: () => () => undefined }
+  const launcher = new ChildLauncher(neverStartsSpare, join(options.auditDir, 'cache'), { directory: options.auditDir })
+  return new RemoteEngine(options, launcher)
+}
+
+const signalChild = (signal) => process.kill(findChildByTitle('tenantry cluster teams/red'), signal)
+
 testEngine('remote engine with child processes', async (options) => ({
-  // This clock never starts a spare process.
-  engine: new RemoteEngine(
-    options,
-    new ChildLauncher({ after: () => () => undefined }, join(options.auditDir, 'cache'), {
-      directory: options.auditDir,
-    }),
-  ),
+  engine: createChildEngine(options),
   spec: buildSpec('dedicated'),
-  crash: () => process.kill(findChildByTitle('tenantry cluster teams/red'), 'SIGKILL'),
+  crash: () => signalChild('SIGKILL'),
 }))
+
+for (const [event, skip] of [
+  ['crashes', false],
+  ['does not respond to the stop', SKIP_VARIANT],
+])
+  test(`ChildLauncher closes the connections on their way to a process that ${event}`, { skip }, async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const engine = cleanup.adopt(createChildEngine(await createEngineOptions(cleanup)), (one) => one.close())
+    const spec = { ...buildSpec('dedicated'), proxy: { port: 443, mayServe: () => true } }
+    await using plane = await engine.start(spec, new AbortController().signal)
+    const { sockets, outcomes } = await holdConnections(4)
+    signalChild('SIGSTOP')
+    for (const socket of sockets) plane.adopt(socket)
+    if (event === 'crashes') signalChild('SIGKILL')
+    else await plane[Symbol.asyncDispose]()
+    assert.deepEqual(new Set(await outcomes), new Set(['ECONNRESET']))
+  })
 
 testEngine('remote engine with pods', async (options, cleanup) => {
   const { client } = cleanup.use(await startHost(options.runtime, { nodes: 0, controllers: 'envtest' }))

@@ -1,6 +1,6 @@
 /** The guarantees of engine.ts. test/manager/engines.test.ts runs them on every engine and launcher. */
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
+import { on, once } from 'node:events'
 import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { get } from 'node:https'
 import { createServer } from 'node:net'
@@ -10,6 +10,7 @@ import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setImmediate } from 'node:timers/promises'
+import { connect } from 'node:tls'
 import { defaultLimits } from '../../apiserver/transport/limits.ts'
 import { HttpsClient } from '../../client/https.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
@@ -68,6 +69,26 @@ export async function createEngineOptions(cleanup: AsyncDisposableStack): Promis
   // No stopped cluster stays in the memory of a shared store.
   const states = new StoredStates({ store, kind: 'shared', dataDir, budget, serviceRange: () => undefined })
   return { runtime, budget, states, settings: {}, auditDir: dataDir, getHostAccess: () => ({ connections: {} }) }
+}
+
+/** Returns connections that no control plane has yet, and for each `secure` or the error code of its TLS handshake. */
+export async function holdConnections(count: number) {
+  await using cleanup = new AsyncDisposableStack()
+  const server = cleanup.adopt(createServer({ pauseOnConnect: true }), (one) => void one.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const handshakes = Array.from({ length: count }, () => {
+    const client = connect({ host: '127.0.0.1', port: server.address().port, rejectUnauthorized: false })
+    return once(client, 'secureConnect', { signal: AbortSignal.timeout(60_000) })
+      .then(
+        () => 'secure',
+        ({ code }) => code,
+      )
+      .finally(() => client.destroy())
+  })
+  const sockets = []
+  for await (const [socket] of on(server, 'connection'))
+    if (sockets.push(socket.on('error', () => undefined)) === count) break
+  return { sockets, outcomes: Promise.all(handshakes) }
 }
 
 export function testEngine(
@@ -167,13 +188,16 @@ export function testEngine(
       assert.equal(budget.accounts.size, 1)
     })
 
-    await t.test('handOver ends the writes, and the disposal frees the account without an exit', async () => {
-      await plane.handOver()
-      await assert.rejects(write('late'))
-      await plane[Symbol.asyncDispose]()
-      assert.deepEqual([budget.accounts.size, budget.totalBytes, budget.processes], [0, 0, 0])
-      assert.equal(await Promise.race([plane.exited, setImmediate()]), undefined)
-    })
+    await t.test(
+      'handOver ends the writes, and the disposal frees the account without an exit',
+      async () => {
+        await plane.handOver()
+        await assert.rejects(write('late'))
+        await plane[Symbol.asyncDispose]()
+        assert.deepEqual([budget.accounts.size, budget.totalBytes, budget.processes], [0, 0, 0])
+        assert.equal(await Promise.race([plane.exited, setImmediate()]), undefined)
+      },
+    )
 
     await t.test('activity still reports the last request after the disposal', async () => {
       const first = await plane.activity()
@@ -224,6 +248,15 @@ export function testEngine(
         body = await listDuringDisposal()
       }
       assert.equal(JSON.parse(body).items.filter((one) => one.data?.text === data.text).length, 12)
+    })
+
+    await t.test('the disposal resets no connection that was passed before it', async (step) => {
+      step.after(async () => (plane = await start()))
+      await read('last')
+      const { sockets, outcomes } = await holdConnections(16)
+      for (const socket of sockets) accept(socket)
+      await plane[Symbol.asyncDispose]()
+      assert.deepEqual(new Set(await outcomes), new Set(['secure']))
     })
 
     await t.test('a control plane that has crashed reports its exit and counts as busy', async () => {
