@@ -2,6 +2,7 @@
 import { hostOptions, listVisibleOptions, outputOption, type Command, type Option } from '../../src/cli/command.ts'
 import { listAliases } from '../../src/cli/aliases.ts'
 import { loadAllCommands } from '../../src/cli/commands.ts'
+import { EVENT_BURST, EVENT_REFILL_INTERVAL_MS } from '../../src/client/events.ts'
 import { exitCodes, exitCodeDescriptions } from '../../src/operations/errors.ts'
 import { OPTIONS, type OptionSpec } from '../../src/install/options.ts'
 import {
@@ -182,6 +183,8 @@ ${table(['Type', 'Reason', 'Meaning'], conditions)}
 
 ${table(['Reason', 'Meaning'], Object.entries(CLASS_REASONS))}
 ## Events on a VirtualCluster
+
+The manager records a burst of ${EVENT_BURST} events for each virtual cluster and reason, and then one every ${EVENT_REFILL_INTERVAL_MS / 60_000} minutes. It logs the others.
 
 ${table(['Reason', 'Meaning'], Object.entries(EVENT_REASONS))}
 ## Events in a virtual cluster

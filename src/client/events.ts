@@ -71,9 +71,9 @@ export interface EventRecorderOptions {
 }
 
 const MAX_MESSAGE_LENGTH = 1024
-/** Each object has a token bucket of this size, which gains one token every `REFILL_INTERVAL_MS`. */
-const BURST = 25
-const REFILL_INTERVAL_MS = 5 * 60_000
+/** Each object has a token bucket of this size, which gains one token every `EVENT_REFILL_INTERVAL_MS`. */
+export const EVENT_BURST = 25
+export const EVENT_REFILL_INTERVAL_MS = 5 * 60_000
 
 interface WrittenEvent {
   readonly namespace: string
@@ -166,11 +166,11 @@ class Recorder implements EventRecorder {
   #refill(objectKey: string): ObjectBudget {
     const now = this.#options.steady?.() ?? this.#now()
     const budget = this.#budgets.get(objectKey) ?? {
-      tokens: BURST,
+      tokens: EVENT_BURST,
       refilledAt: now,
       messages: new Map<string, number>(),
     }
-    budget.tokens = Math.min(BURST, budget.tokens + (now - budget.refilledAt) / REFILL_INTERVAL_MS)
+    budget.tokens = Math.min(EVENT_BURST, budget.tokens + (now - budget.refilledAt) / EVENT_REFILL_INTERVAL_MS)
     budget.refilledAt = now
     this.#remember(this.#budgets, objectKey, budget)
     return budget
