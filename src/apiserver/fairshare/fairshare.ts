@@ -40,6 +40,8 @@ export interface FairShareOptions {
   readonly clientPoolBytes?: () => number
   /** Called with the seconds that an admitted request waited. Not called if it did not wait. @default none */
   readonly onWait?: (cluster: string, seconds: number) => void
+  /** Called with the seconds for which no waiting work of a cluster got a time slice. @default none */
+  readonly onStall?: (cluster: string, seconds: number) => void
   /** Called for each rejected request. @default none */
   readonly onReject?: (cluster: string, why: 'queue-full' | 'time-out' | 'long-running' | 'client-memory') => void
   /** Called right before work of a cluster starts or continues. @default none */
@@ -121,6 +123,7 @@ export class FairShare {
     this.#timeSlicer = new TimeSlicer({
       onTurn: options.onTurn,
       onBusy: (cluster, milliseconds) => this.busyTime.add(cluster, milliseconds),
+      onStall: (cluster, milliseconds) => options.onStall?.(cluster, milliseconds / 1000),
       ...(options.slice !== undefined && { slice: options.slice }),
     })
   }

@@ -11,6 +11,7 @@ class Loop {
   readonly timeSlicer: TimeSlicer
   readonly log: string[] = []
   readonly busyMs: Record<string, number> = {}
+  readonly stalls: [string, number][] = []
 
   constructor(slice = 1, shared = slice, grace = 0) {
     this.timeSlicer = new TimeSlicer({
@@ -19,6 +20,7 @@ class Loop {
       grace,
       clock: () => this.now,
       onBusy: (id, milliseconds) => (this.busyMs[id] = (this.busyMs[id] ?? 0) + milliseconds),
+      onStall: (id, milliseconds) => this.stalls.push([id, milliseconds]),
       later: (run) => this.#later.push(run),
       behind: (run) => this.#behind.push(run),
     })
@@ -248,6 +250,17 @@ describe('TimeSlicer', () => {
     const between = loop.log.slice(loop.log.indexOf('long0'), loop.log.indexOf('long1'))
     const had = between.filter((entry) => entry.startsWith('b')).length
     assert.ok(had >= 4 && had <= 8, loop.log.join(' '))
+  })
+
+  test('a gap of a second between turns is reported as a stall, and a long backlog that advances is not', async () => {
+    const loop = new Loop(1)
+    loop.now = 5000
+    const overrun = loop.work('long', 1, 3000)
+    const waited = loop.work('long', 1, 0).then(() => loop.now - 8000)
+    const backlog = Array.from({ length: 200 }, () => loop.work('steady', 1, 10))
+    while (await loop.poll());
+    await Promise.all([overrun, ...backlog])
+    assert.deepEqual(loop.stalls, [['long', await waited]])
   })
 
   /** Runs tenants for 600 ms. Sockets and commits take `unattributedMs` after each round in which a step ran. */

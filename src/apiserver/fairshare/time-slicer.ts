@@ -31,7 +31,12 @@ export interface TimeSlicerOptions extends Partial<EventLoop> {
   readonly onTurn?: ((id: string) => void) | undefined
   /** Called after each round with the milliseconds in which a tenant's work ran or waited. @default none */
   readonly onBusy?: (id: string, milliseconds: number) => void
+  /** Called when a tenant gets a turn after {@link MIN_STALL_MS} or more without one, with that time. @default none */
+  readonly onStall?: (id: string, milliseconds: number) => void
 }
+
+/** Repaying the debt of an ordinary step takes less time than this. */
+const MIN_STALL_MS = 1000
 
 /** Milliseconds for which tenants count as concurrently active after they last alternated. */
 const TOGETHER = 50
@@ -103,6 +108,8 @@ interface Tenant {
   /** The milliseconds of unattributed time that the tenant's own work can still account for. */
   liable: number
   readonly lines: Readonly<Record<WorkKind, Line>>
+  /** When the tenant has joined the row, or has last had a turn in it. */
+  waitingSince: number
   /** Whether the work that was resumed last was urgent. */
   wasUrgent: boolean
   /** Whether the non-urgent work that was resumed last was ordinary. */
@@ -132,6 +139,7 @@ export class TimeSlicer {
   readonly #behind: (run: () => void) => void
   readonly #onTurn: TimeSlicerOptions['onTurn']
   readonly #onBusy: TimeSlicerOptions['onBusy']
+  readonly #onStall: TimeSlicerOptions['onStall']
   /** Tenants that ran in this round or are waiting. */
   readonly #tenants = new Map<string, Tenant>()
   /** Tenants with waiting work, in round-robin order. */
@@ -170,6 +178,7 @@ export class TimeSlicer {
     this.#grace = options.grace ?? 20
     this.#onTurn = options.onTurn
     this.#onBusy = options.onBusy
+    this.#onStall = options.onStall
     this.#clock = options.clock ?? (() => performance.now())
     this.#later = options.later ?? eventLoop.later
     this.#behind = options.behind ?? eventLoop.behind
@@ -210,6 +219,7 @@ export class TimeSlicer {
     }
     if (countNonUrgent(tenant) >= MANY_WAITING) this.#markBusy(id, now)
     this.#waiting++
+    if (!this.#row.has(tenant)) tenant.waitingSince = now
     this.#row.add(tenant)
     return new Promise((resolve) => tenant.lines[kind].push(resolve))
   }
@@ -270,7 +280,7 @@ export class TimeSlicer {
     let tenant = this.#tenants.get(id)
     if (tenant === undefined) {
       const lines = { urgent: new Line(), ordinary: new Line(), background: new Line() }
-      tenant = { id, spent: 0, used: 0, liable: 0, lines, wasUrgent: false, wasOrdinary: false }
+      tenant = { id, spent: 0, used: 0, liable: 0, lines, waitingSince: 0, wasUrgent: false, wasOrdinary: false }
       this.#tenants.set(id, tenant)
     }
     return tenant
@@ -384,6 +394,8 @@ export class TimeSlicer {
       this.#later(this.#round)
       return
     }
+    if (now - next.waitingSince >= MIN_STALL_MS) this.#onStall?.(next.id, now - next.waitingSince)
+    next.waitingSince = now
     this.#user = next
     this.#onTurn?.(next.id)
     this.#waiting--

@@ -124,6 +124,7 @@ test('a deleted cluster leaves no series', () => {
   const registry = new Registry()
   const waits = waitMetrics(registry)
   waits.waited('t1', 0.2)
+  waits.recordStall('t1', 1.5)
   waits.recordRejection('t1', 'queue-full')
   assert.match(registry.render(), /tenantry_fairshare_wait_seconds_count\{cluster="t1"\} 1/)
   waits.forget('t1')

@@ -94,6 +94,7 @@ export class Runtime {
       clientPoolBytes: () => Math.max(MIN_CLIENT_POOL_BYTES, this.#readThresholdBytes() * CLIENT_POOL_SHARE),
       onTurn,
       onWait: (cluster, seconds) => this.metrics.waited(cluster, seconds),
+      onStall: (cluster, seconds) => this.metrics.recordStall(cluster, seconds),
       onReject: (cluster, why) => this.metrics.recordRejection(cluster, why),
     })
   }

@@ -23,6 +23,7 @@ import { defaultRules } from '../../syncer/policy/host-rules.ts'
 import type { EngineName } from '../api/auto-engine.ts'
 import { toStateId } from '../api/ids.ts'
 import { createBudget } from '../memory/setup.ts'
+import { getKeyspaceId } from '../state/keyspaces.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from './engine.ts'
 import type { EngineOptions } from './options.ts'
 import { PackedEngine } from './packed/engine.ts'
@@ -189,12 +190,14 @@ export function testEngine(
     })
 
     await t.test(
-      'handOver ends the writes, and the disposal frees the account without an exit',
+      'handOver ends the writes, and the disposal frees the account and the metrics without an exit',
       async () => {
+        options.runtime.metrics.recordStall(getKeyspaceId(STATE), 1)
         await plane.handOver()
         await assert.rejects(write('late'))
         await plane[Symbol.asyncDispose]()
         assert.deepEqual([budget.accounts.size, budget.totalBytes, budget.processes], [0, 0, 0])
+        assert.ok(!options.runtime.registry.render().includes(STATE))
         assert.equal(await Promise.race([plane.exited, setImmediate()]), undefined)
       },
     )

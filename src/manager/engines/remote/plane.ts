@@ -65,6 +65,8 @@ export class RemotePlane implements ControlPlane {
       void remote.ended.then((cause) => this.#handover === undefined && resolve(cause))
     })
     this.#resources = resources.move()
+    // Forwarding and syncing take time slices of this process.
+    this.#resources.defer(() => runtime.metrics.forget(keyspace))
     this.#resources.defer(() => this.handOver())
   }
 
