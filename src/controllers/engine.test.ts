@@ -4,6 +4,7 @@ import type { Client } from '../client/contract.ts'
 import type { Clock } from '../client/clock.ts'
 import { errors, StatusError } from '../machinery/status.ts'
 import type { ControllerContext, ControllerFactory, Log } from './contract.ts'
+import { StoreError } from '../store/error.ts'
 import { ControllerEngine } from './engine.ts'
 
 /** The controllers of these tests make no API calls. */
@@ -55,7 +56,7 @@ test('the engine reconciles keys of all clusters round-robin, one worker per key
   await engine.close()
 })
 
-test('a failure is retried and logged once per key and minute, and a conflict is not a warning', async () => {
+test('a failure is retried and logged once per key and minute, and a conflict or a stop is not a warning', async () => {
   let time = 0
   const timers: { due: number; run: () => void }[] = []
   const clock: Clock = {
@@ -77,6 +78,7 @@ test('a failure is retried and logged once per key and minute, and a conflict is
     if (key === 'conflict') throw errors.conflict({ group: '', resource: 'pods' }, 'x')
     if (key === 'ending')
       throw new StatusError({ code: 403, details: { causes: [{ reason: 'NamespaceTerminating' }] } })
+    if (key === 'stopping') throw new StoreError('closed', 'keyspace c was released')
     if (tries < 4) throw errors.internal('broken')
   })
   engine.add({ id: 'c', client }, [instance.factory])
@@ -97,6 +99,9 @@ test('a failure is retried and logged once per key and minute, and a conflict is
   instance.context().enqueue('ending')
   await waitTicks()
   assert.match(lines.at(-1)!, /^debug reconcile will be retried ending/)
+  instance.context().enqueue('stopping')
+  await waitTicks()
+  assert.match(lines.at(-1)!, /^debug reconcile will be retried stopping/)
   await engine.close()
 })
 

@@ -5,6 +5,7 @@ import { systemClock, type Clock } from '../client/clock.ts'
 import { createFairQueue } from '../client/fair-queue.ts'
 import { ActingClient } from '../client/middleware/acting.ts'
 import type { FairQueue, Taken } from '../client/queue.ts'
+import { StoreError } from '../store/error.ts'
 import { TimeBudget } from '../store/time-budget.ts'
 import { StatusError } from '../machinery/status.ts'
 import { getControllerActor } from './actors.ts'
@@ -231,7 +232,7 @@ export class ControllerEngine {
     retries.add(key, seenChanges, (delayMs) => this.#queue.addAfter(flow, key, item, delayMs))
   }
 
-  /** Conflicts are expected and logged at debug level. Other errors are logged once per key and interval. */
+  /** Conflicts and stops are expected and logged at debug level. Other errors are logged once per key and interval. */
   #report(taken: Taken<Item>, error: unknown): void {
     const fields = {
       cluster: taken.flow,
@@ -241,7 +242,8 @@ export class ControllerEngine {
       // Log the stack for programming errors, but not for API errors.
       ...(error instanceof Error && !(error instanceof StatusError) ? { stack: error.stack } : {}),
     }
-    if ((error instanceof StatusError && error.code === 409) || isTerminating(error)) {
+    const isStopping = error instanceof StoreError && error.code === 'closed'
+    if ((error instanceof StatusError && error.code === 409) || isTerminating(error) || isStopping) {
       this.#options.log.debug('reconcile will be retried', fields)
       return
     }
