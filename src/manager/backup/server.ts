@@ -10,7 +10,7 @@ import { once } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { hostname } from 'node:os'
-import { pipeline } from 'node:stream/promises'
+import { finished, pipeline } from 'node:stream/promises'
 import { BackupError } from '../../cluster/backup/format.ts'
 import type { Log } from '../../controllers/contract.ts'
 
@@ -150,8 +150,9 @@ export class BackupServer {
       await transfer.authorize(request.headers['x-kubeconfig-hash'] as string | undefined)
       if (transfer.verb === 'backup') {
         const file = await transfer.download()
-        response.writeHead(200, { 'content-type': 'application/gzip' })
-        await pipeline(file, response)
+        // The response survives a failure of the file, so that one before the first byte reaches the client.
+        await pipeline(file, response.setHeader('content-type', 'application/gzip'), { end: false })
+        await finished(response.end())
       } else {
         // Validating the upload takes time, during which the connection is idle.
         request.once('end', () => request.socket.setTimeout(0))
@@ -173,7 +174,10 @@ export class BackupServer {
       this.#options.log.warn(`a ${transfer.verb} of virtual cluster ${transfer.of} failed`, { error: message })
     // A client that has received part of a file must see that the transfer was aborted.
     if (response.headersSent || response.destroyed) return void response.destroy()
-    response.writeHead(error instanceof TransferError ? error.code : known ? 422 : 500, { connection: 'close' })
+    response.writeHead(error instanceof TransferError ? error.code : known ? 422 : 500, {
+      connection: 'close',
+      'content-type': 'application/json',
+    })
     response.end(JSON.stringify({ message, ...(error instanceof BackupError && { hint: error.hint }) }))
   }
 }
