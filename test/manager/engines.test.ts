@@ -47,11 +47,12 @@ testEngine('remote engine with child processes', async (options) => ({
   crash: () => signalChild('SIGKILL'),
 }))
 
-for (const [event, skip] of [
-  ['crashes', false],
-  ['does not respond to the stop', SKIP_VARIANT],
-])
-  test(`ChildLauncher closes the connections on their way to a process that ${event}`, { skip }, async () => {
+for (const [event, skip, end] of [
+  ['crashes', false, () => signalChild('SIGKILL')],
+  ['does not respond to the stop', SKIP_VARIANT, (plane) => plane[Symbol.asyncDispose]()],
+  ['stays frozen', SKIP_VARIANT, () => undefined],
+] as const)
+  test(`RemoteEngine closes the connections on their way to a child process that ${event}`, { skip }, async () => {
     await using cleanup = new AsyncDisposableStack()
     const engine = cleanup.adopt(createChildEngine(await createEngineOptions(cleanup)), (one) => one.close())
     const spec = { ...buildSpec('dedicated'), proxy: { port: 443, mayServe: () => true } }
@@ -59,8 +60,7 @@ for (const [event, skip] of [
     const { sockets, outcomes } = await holdConnections(4)
     signalChild('SIGSTOP')
     for (const socket of sockets) plane.adopt(socket)
-    if (event === 'crashes') signalChild('SIGKILL')
-    else await plane[Symbol.asyncDispose]()
+    await end(plane)
     assert.deepEqual(new Set(await outcomes), new Set(['ECONNRESET']))
   })
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
+import { connect, createServer, Socket } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
@@ -49,4 +49,14 @@ test('Forwarder closes a connection that a stopped pod leaves open', async (t) =
   await closeLink()
   t.mock.timers.runAll()
   assert.equal(await text(client), '')
+})
+
+test('Forwarder closes the link of a process that neither accepts a connection nor responds to a call', async (t) => {
+  const server = new PeerServer(async () => false)
+  t.after(() => server.close())
+  const expiresAtOnce = { after: (_delayMs, run) => (run(), () => {}) }
+  const link = new Link(new PassThrough(), expiresAtOnce, 'pipe')
+  const peer = await server.listen('127.0.0.1', '127.0.0.1')
+  new Forwarder(link, peer, { port: 443, mayServe: () => true }, () => undefined).accept(new Socket())
+  assert.match(await link.closed, /getRevision has taken more than/)
 })

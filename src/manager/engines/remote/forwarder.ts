@@ -19,6 +19,7 @@ export class Forwarder implements ProxiedConnections {
   readonly #arrivals = new Set<Promise<unknown>>()
   #lastId = 0
   #isStopped = false
+  #isProbing = false
 
   /** @param yieldIfDue shares the event loop with the packed clusters: see FairShare */
   constructor(link: Link<PodCalls>, pod: PeerAddress, proxy: ApiProxy, yieldIfDue: () => Promise<void> | undefined) {
@@ -49,7 +50,10 @@ export class Forwarder implements ProxiedConnections {
     this.#arrivals.add(arrival)
     void arrival.then((upstream) => {
       this.#arrivals.delete(arrival)
-      if (upstream === undefined) return void socket.destroy()
+      if (upstream === undefined) {
+        this.probe()
+        return void socket.destroy()
+      }
       // The pod cannot know that this replica was evicted, so the check applies to each piece of a request.
       socket.on('data', () => {
         if (this.#isStopped || (this.#link.connected && this.#proxy.mayServe())) return
@@ -58,6 +62,16 @@ export class Forwarder implements ProxiedConnections {
       })
       spliceToPeer(socket, upstream, this.#yieldIfDue)
     })
+  }
+
+  /** Closes the link unless the process responds in time. Without heartbeats, nothing else reveals a frozen child process. */
+  probe(): void {
+    if (this.#isProbing) return
+    this.#isProbing = true
+    void this.#link
+      .call('getRevision', undefined)
+      .catch(() => undefined)
+      .then(() => (this.#isProbing = false))
   }
 
   /** Resolves when the pod has accepted or refused each connection that is on its way. */

@@ -56,7 +56,13 @@ export class RemotePlane implements ControlPlane {
     const keyspace = getKeyspaceId(spec.stateId)
     const peer = { host, port: ports.clients, key: started.forwardKey }
     this.connections = new Forwarder(link, peer, spec.proxy, () => runtime.fairShare.yieldIfDue(keyspace))
-    this.adopt = remote.adopt
+    const { adopt } = remote
+    this.adopt =
+      adopt &&
+      ((socket) => {
+        adopt(socket)
+        this.connections.probe()
+      })
     this.pod = spec.pod
     this.credentialsVersion = started.credentialsVersion
     this.client = this.newClient()
@@ -114,7 +120,9 @@ export class RemotePlane implements ControlPlane {
   }
 
   revision(): Promise<number> {
-    return this.#session.remote.link.call('getRevision', undefined)
+    return this.#session.remote.link.call('getRevision', undefined).catch((cause: Error) => {
+      throw new Error(`the dedicated control plane has not reported its revision: ${cause.message}`, { cause })
+    })
   }
 
   backup(about: BackupMetadata): Readable {
