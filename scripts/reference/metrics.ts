@@ -19,6 +19,7 @@ import {
   budgetMetrics,
   registerAdmissionMetrics,
   registerEngineMetrics,
+  registerExitMetric,
   registerOrphanMetric,
   registerReconcileMetric,
   syncerMetrics,
@@ -56,6 +57,7 @@ export function ofProcess(): readonly Metric[] {
   registerOrphanMetric(registry, () => 0)
   registerReconcileMetric(registry, () => 0)
   registerEngineMetrics(registry, () => 0)
+  registerExitMetric(registry)
   registerAdmissionMetrics(registry, () => assert.fail('only names are read'))
   budgetMetrics(registry, () => assert.fail('only names are read'))
   registerReplicaMetrics(registry, assert.fail, assert.fail)

@@ -71,6 +71,16 @@ export function registerEngineMetrics(registry: Registry, countPending: () => nu
   return (to) => moves.add([to])
 }
 
+/** Returns the function that counts an exit. */
+export function registerExitMetric(registry: Registry): (engine: EngineName) => void {
+  const exits = registry.counter({
+    name: 'tenantry_control_plane_exits_total',
+    help: 'Restarts of control planes that have crashed or stopped responding, by engine. See the event ControlPlaneExited.',
+    labels: ['engine'],
+  })
+  return (engine) => exits.add([engine])
+}
+
 export function registerReconcileMetric(registry: Registry, countQueued: () => number): void {
   const help = 'Virtual clusters that wait for a worker to reconcile them, as after a restart or a class change.'
   registry.gauge({ name: 'tenantry_reconcile_queue_depth', help }, countQueued)

@@ -33,6 +33,7 @@ export interface ManagerOptions extends EscalationOptions {
   readonly budget: MemoryBudget
   readonly trafficMetrics: TrafficMetrics
   readonly countEngineMove: (to: EngineName) => void
+  readonly countExit: (engine: EngineName) => void
   /** Bounds the connections and requests of sleeping clusters. */
   readonly fairShare: StandbyOptions['fairShare']
   /** Blames virtual clusters for crashes and stalls of this process. @default none */

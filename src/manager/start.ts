@@ -275,6 +275,7 @@ function createReconciler(
     enqueue: (owner, delayMs) => (delayMs === undefined ? parts.enqueue(owner) : parts.queue.addAfter(owner, delayMs)),
     requeue: (object, delayMs) => parts.queue.addAfter(toOwner(object), delayMs),
     countEngineMove: parts.options.countEngineMove,
+    countExit: parts.options.countExit,
     event: (object, type, reason, message) =>
       void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message })),
   })

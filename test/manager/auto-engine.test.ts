@@ -143,6 +143,14 @@ suite('spec.engine: auto', () => {
     assert.deepEqual(readMetrics(), ['tenantry_auto_engine_pending_moves 0'])
   })
 
+  test('a crash of its process is recorded as an event and counted', async () => {
+    process.kill(findChildByTitle(`tenantry cluster ${at.namespace}/own`), 'SIGKILL')
+    await waitForEvent('ControlPlaneExited', /the dedicated control plane is restarting: .* exited with SIGKILL/)
+    await manager.manager.settled(at.namespace, 'own')
+    assert.match(manager.runtime.registry.render(), /^tenantry_control_plane_exits_total\{engine="dedicated"\} 1$/m)
+    await tenant.list(resources.namespaces)
+  })
+
   test('a quiet cluster returns to the packed engine', async () => {
     const since = clock.steady()
     await sampleUntil('Quiet', AUTO_ENGINE.quietMs / 10)

@@ -177,6 +177,7 @@ export const EVENT_REASONS = {
   DecisionIgnored: 'The annotation `tenantry.dev/lost-state` was removed, because no incident had been reported.',
   ClassNotApplied: 'The current version of the class cannot be used. See the condition ClassApplied.',
   PodBlocked: 'The pod of a dedicated control plane cannot start. See the condition ControlPlanePod.',
+  ControlPlaneExited: 'The control plane has crashed or stopped responding, and restarts. The message gives the cause.',
   PortChanged: 'The port in `status.endpoint` has changed, so earlier kubeconfigs no longer work.',
   EngineChanging: 'The control plane is moving to the other engine. API requests wait until its data is loaded.',
   EngineChanged: '`spec.engine: auto` has moved the control plane. The message gives the engine and the cause.',

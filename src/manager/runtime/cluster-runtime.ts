@@ -116,6 +116,9 @@ export class ClusterRuntime {
   /** Present while `spec.engine: auto` decides. During the wait for a pod, `wanted` differs from the running engine. */
   autoEngine: { readonly wanted: EngineChoice; readonly failure: EngineFailure | undefined } | undefined
 
+  /** The last exit of a control plane that the manager has not stopped, until it has an event. */
+  unreportedExit: { readonly engine: Running['engine']; readonly reason: string } | undefined
+
   /** See `Observed`. */
   isWakeRequested = false
   wakeCause: string | undefined
@@ -345,7 +348,8 @@ export class ClusterRuntime {
     })
     void plane.exited.then((reason) => {
       if (this.running !== running) return
-      log.warn(`a ${engine} control plane exited`, { uid: this.id, reason })
+      log.warn(`the ${engine} control plane of virtual cluster ${this.key} exited`, { uid: this.id, reason })
+      this.unreportedExit = { engine, reason }
       if (this.state === 'Serving') this.enter('Starting')
       this.enqueue(RESTART_DELAY_MS)
       return this.stop()

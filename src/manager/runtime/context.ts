@@ -55,6 +55,8 @@ export interface ReconcileContext extends RuntimeServices {
   createStandby(keyspace: string, settings: StandbySettings, onWake: (cause: string) => void): Standby
   /** Counts a move of `spec.engine: auto` for the metrics. */
   countEngineMove(to: EngineName): void
+  /** Counts an unexpected exit of a control plane for the metrics. */
+  countExit(engine: EngineName): void
   /** Records an event on the VirtualCluster. */
   event(object: VirtualCluster, type: 'Normal' | 'Warning', reason: string, message: string): void
 }

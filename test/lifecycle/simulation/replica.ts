@@ -132,6 +132,7 @@ export async function startReplica(process: Process, name: string): Promise<Repl
     requeue: (object: VirtualCluster, delayMs: number) => queue.addAfter(toOwner(object), delayMs),
     event: ignore,
     countEngineMove: ignore,
+    countExit: ignore,
   })
   const reconciler = new Reconciler(context)
   const parts = { ...common, ...context, queue, reconciler }

@@ -66,9 +66,19 @@ export function ensureControlPlane(
   current: Reconciliation,
   inputs: StartInputs,
 ): Promise<Placed> {
+  reportExit(context, current)
   return ensureServer(context, current, inputs.settings, (server) =>
     ensureEngine(context, current, server, (engine) => runWith(context, current, inputs, server, engine)),
   )
+}
+
+/** A quick restart does not change the status, so only this shows a crash loop. */
+function reportExit(context: ReconcileContext, { object, runtime }: Reconciliation): void {
+  if (runtime.unreportedExit === undefined) return
+  const { engine, reason } = runtime.unreportedExit
+  runtime.unreportedExit = undefined
+  context.countExit(engine)
+  context.event(object, 'Warning', 'ControlPlaneExited', `the ${engine} control plane is restarting: ${reason}`)
 }
 
 /** What runs now keeps running until the pod of a dedicated control plane is ready. */
