@@ -19,10 +19,14 @@ export function exitOnSignalAsInit(): void {
 }
 
 /** Prints a line about unfinished work if a signal terminates this process. Returns a function that cancels this. */
-export function printOnSignal(line: () => string): () => void {
+export const printOnSignal = (line: () => string): (() => void) =>
+  runOnSignal(() => process.stderr.write(`\n${line()}\n`))
+
+/** Runs synchronous work before a signal terminates this process. Returns a function that cancels this. */
+export function runOnSignal(work: () => void): () => void {
   const stops = SIGNALS.map((signal) => {
     const end = (): void => {
-      process.stderr.write(`\n${line()}\n`)
+      work()
       process.exit(toExitCode(signal))
     }
     process.on(signal, end)

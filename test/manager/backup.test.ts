@@ -1,5 +1,6 @@
 /** Backups taken while the tenant writes, and restored into clusters in every possible state. */
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,6 +13,7 @@ import { resources } from '../../src/client/resources.ts'
 import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { openStore } from '../../src/cluster/storage/store.ts'
+import { BACKUP_ENDPOINT_ANNOTATION } from '../../src/manager/api/virtual-cluster.ts'
 import { createManager } from '../../src/manager/setup.ts'
 import { startNode } from '../cli/connect/node.ts'
 import { asAccount } from '../support/account.ts'
@@ -19,7 +21,7 @@ import { eventually } from '../support/eventually.ts'
 import { skipWithout } from '../support/kubernetes.ts'
 import { at, deploy, ManagedHost, running, type RunningManager } from '../support/managers.ts'
 import { goProgram } from '../support/programs.ts'
-import { Tenantry } from '../support/tenantry.ts'
+import { bin, end, Tenantry } from '../support/tenantry.ts'
 
 const where = { namespace: 'default' }
 
@@ -80,6 +82,21 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.ok(saved.length >= 20 && saved.length < last)
       saved.forEach((line, i) => assert.ok(line.includes(`/n-${String(i).padStart(6, '0')}"`), 'none is left out'))
       assert.deepEqual(JSON.parse(lines.at(-1)!), { objects: lines.length - 2 })
+    })
+
+    test('is backed up by several commands at once', { skip }, async () => {
+      await Promise.all(Array.from({ length: 6 }, (_, i) => ran(`backup red -o ${file}.${i}`)))
+      assert.equal((await host.get('red')).metadata.annotations?.['tenantry.dev/transfer'], undefined)
+    })
+
+    test('gets its endpoint again if a concurrent request has replaced it', { skip }, async () => {
+      for (const hash of ['a', 'b', 'a'].map((digit) => digit.repeat(64))) {
+        const body = { metadata: { annotations: { 'tenantry.dev/transfer': `backup:${hash}` } } }
+        await host.client.patch(resources.virtualclusters, 'red', { type: 'merge', body }, at)
+        await eventually('the endpoint is announced', async () =>
+          (await host.get('red')).metadata.annotations![BACKUP_ENDPOINT_ANNOTATION]?.includes(hash),
+        )
+      }
     })
 
     test('is restored to that revision: later objects are deleted, and unchanged pods keep running', async () => {
@@ -161,6 +178,42 @@ for (const engine of ['packed', 'dedicated'] as const) {
     })
   })
 }
+
+suite('tenantry backup without a manager', () => {
+  async function prepare(t) {
+    const cli = new Tenantry()
+    const host = await ManagedHost.start()
+    t.after(() => host[Symbol.asyncDispose]().then(() => cli[Symbol.dispose]()))
+    writeFileSync(join(cli.home, 'host'), host.kubeconfig)
+    await (await host.manager('one'))[Symbol.asyncDispose]()
+    await host.create('red')
+    return { cli, host, words: `backup red -o ${cli.home}/red.backup --kubeconfig ${cli.home}/host` }
+  }
+
+  test('removes its temporary file when it is interrupted', async (t) => {
+    const { cli, host, words } = await prepare(t)
+    const child = spawn(process.execPath, [bin, ...words.split(' ')], { env: cli.env, stdio: 'ignore' })
+    const listFiles = () => readdirSync(cli.home).filter((name) => name.startsWith('red.backup'))
+    await eventually('the backup is requested', async () =>
+      Object.hasOwn((await host.get('red')).metadata.annotations ?? {}, 'tenantry.dev/transfer'),
+    )
+    assert.equal(listFiles().length, 1)
+    await end(child, 'SIGINT')
+    assert.deepEqual(listFiles(), [])
+  })
+
+  test('ends after --timeout if other commands keep replacing its request', async (t) => {
+    const { cli, host, words } = await prepare(t)
+    const informer = host.client.informer(resources.virtualclusters, at)
+    const annotations = { 'tenantry.dev/transfer': `backup:${'a'.repeat(64)}` }
+    const patch = { type: 'merge', body: { metadata: { annotations } } }
+    const stop = informer.onEvent(
+      () => void host.client.patch(resources.virtualclusters, 'red', patch, at).catch(() => {}),
+    )
+    const { code, stderr } = await cli.run(`${words} --timeout 5`).finally(stop)
+    assert.deepEqual([code, /timed out after 5 s/.test(stderr)], [4, true], stderr)
+  })
+})
 
 suite('backup authorization', () => {
   const cli = new Tenantry()

@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs'
 import { resources } from '../../client/resources.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { openOutput } from '../../operations/backup/output-file.ts'
@@ -7,6 +8,7 @@ import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
+import { runOnSignal } from '../signals.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
 import { getVirtualCluster } from '../../operations/virtual-clusters.ts'
 
@@ -62,6 +64,10 @@ export const command: Command = {
       overwrite: input.options['no-clobber'] !== true,
       notify: printMessage,
     })
+    const { temporaryFile } = output
+    using cleanup = new DisposableStack()
+    // Even a part of a backup has private keys.
+    if (temporaryFile !== undefined) cleanup.defer(runOnSignal(() => rmSync(temporaryFile, { force: true })))
     const failed = await saveAll(host, objects, output.stream, timeout)
     if (failed.length < objects.length) await output.commit({ isComplete: failed.length === 0 })
     if (failed.length > 0) throw failed.pop()!

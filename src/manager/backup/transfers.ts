@@ -218,8 +218,11 @@ export class Transfers {
     findTarget: () => Promise<RestoreTarget>,
   ): Promise<void> {
     const request = parseRequest(object)
-    if (request === undefined || this.#server.expects(request.hash)) return
-    const { namespace = '', name = '' } = object.metadata
+    if (request === undefined) return
+    const { namespace = '', name = '', annotations } = object.metadata
+    // The endpoint for a concurrent request may have replaced this one before its client saw it.
+    const isAnnounced = annotations?.[BACKUP_ENDPOINT_ANNOTATION]?.includes(request.hash) === true
+    if (isAnnounced && this.#server.expects(request.hash)) return
     const transfer: ExpectedTransfer = {
       verb: request.verb,
       of: keyOf(object),

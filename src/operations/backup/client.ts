@@ -7,6 +7,7 @@ import { pipeline } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { json } from 'node:stream/consumers'
 import { resources } from '../../client/resources.ts'
+import { replaceAnnotations } from '../../manager/api/annotations.ts'
 import { sha256Hex, computeSeal, type BackupEndpoint } from '../../manager/backup/server.ts'
 import {
   BACKUP_ENDPOINT_ANNOTATION,
@@ -37,20 +38,17 @@ export function createTicket(verb: 'backup' | 'restore', others: Ticket['annotat
 
 /** Removes the transfer request from the VirtualCluster, unless another request has replaced it. */
 export async function cancelTransfer(host: Host, object: VirtualCluster, { annotations }: Ticket): Promise<void> {
-  const { name, namespace } = object.metadata
-  const now = await host.client.get(resources.virtualclusters, name!, { namespace: namespace! })
-  if (now.metadata.annotations?.[TRANSFER_ANNOTATION] === annotations[TRANSFER_ANNOTATION])
-    await annotate(
-      host,
-      object,
-      Object.fromEntries([...Object.keys(annotations), BACKUP_ENDPOINT_ANNOTATION].map((key) => [key, null])),
-    )
+  const requested = { ...object, metadata: { ...object.metadata, annotations } }
+  const changes = Object.fromEntries(
+    [...Object.keys(annotations), BACKUP_ENDPOINT_ANNOTATION].map((key) => [key, null]),
+  )
+  await replaceAnnotations(host.client, resources.virtualclusters, requested, TRANSFER_ANNOTATION, changes)
 }
 
 async function annotate(
   { client }: Host,
   { metadata: { uid, name, namespace } }: VirtualCluster,
-  annotations: Readonly<Record<string, string | null>>,
+  annotations: Ticket['annotations'],
 ): Promise<void> {
   const body = { metadata: { uid, annotations } }
   await client.patch(resources.virtualclusters, name!, { type: 'merge', body }, { namespace: namespace! })
@@ -71,12 +69,9 @@ export async function connectToBackupServer(
 ): Promise<BackupConnection> {
   const { namespace, name } = object.metadata as { namespace: string; name: string }
   const expected = own.annotations[TRANSFER_ANNOTATION]
-  let backupEndpoint: BackupEndpoint | 'taken' = 'taken'
-  for (
-    let now = object;
-    backupEndpoint === 'taken';
-    now = await host.client.get(resources.virtualclusters, name, { namespace })
-  ) {
+  const deadline = performance.now() + seconds * 1000
+  let backupEndpoint: BackupEndpoint | 'taken'
+  for (let now = object; ; now = await host.client.get(resources.virtualclusters, name, { namespace })) {
     if (now.metadata.annotations?.[TRANSFER_ANNOTATION] !== expected) await annotate(host, object, own.annotations)
     backupEndpoint = await waitFor(host, {
       namespace,
@@ -92,7 +87,14 @@ export async function connectToBackupServer(
         return requested === expected ? undefined : 'taken'
       },
     })
-    if (backupEndpoint === 'taken') await delay(Math.random() * 500)
+    if (backupEndpoint !== 'taken') break
+    if (performance.now() > deadline)
+      throw new CliError(
+        `timed out after ${seconds} s, because other backups or restores of virtual cluster "${name}" keep replacing this request`,
+        exitCodes.timeout,
+        'Run the commands one after the other.',
+      )
+    await delay(Math.random() * 500)
   }
   const known = await hashKubeconfigSecret(host, object)
   if (backupEndpoint.seal !== computeSeal(backupEndpoint, known))

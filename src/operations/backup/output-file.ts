@@ -10,6 +10,8 @@ import { syncToDisk } from '../../manager/backup/storage/volume.ts'
 /** Disposing of an output that was not committed leaves the destination file as it was. */
 export interface BackupOutput extends AsyncDisposable {
   readonly stream: Writable
+  /** The file that has the bytes until the commit, which the disposal removes. */
+  readonly temporaryFile?: string | undefined
   /** An output that lacks a virtual cluster gets a name of its own if the destination has content. */
   commit(options?: { readonly isComplete: boolean }): Promise<void>
 }
@@ -36,6 +38,7 @@ export async function openOutput(
   const stream = ignoreErrorEvents(handle.createWriteStream({ flush: isRegular }))
   return {
     stream,
+    temporaryFile: partial,
     async commit({ isComplete } = { isComplete: true }) {
       await finished(stream.end())
       if (partial === undefined) return
