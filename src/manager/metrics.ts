@@ -3,7 +3,7 @@ import type { Registry } from '../apiserver/metrics/registry.ts'
 import type { Syncer } from '../syncer/syncer.ts'
 import type { Tenant } from '../syncer/types.ts'
 import type { Direction } from '../syncer/work/queues.ts'
-import type { EngineName } from './api/auto-engine.ts'
+import { ENGINE_NAMES, type EngineName } from './api/auto-engine.ts'
 import type { CopyAdmission } from './backup/copy-admission.ts'
 import type { MemoryBudget } from './memory/budget.ts'
 
@@ -78,6 +78,8 @@ export function registerExitMetric(registry: Registry): (engine: EngineName) => 
     help: 'Restarts of control planes that have crashed or stopped responding, by engine. See the event ControlPlaneExited.',
     labels: ['engine'],
   })
+  // Without a sample of zero, increase() would miss the first exit.
+  for (const engine of ENGINE_NAMES) exits.add([engine], 0)
   return (engine) => exits.add([engine])
 }
 

@@ -144,6 +144,7 @@ suite('spec.engine: auto', () => {
   })
 
   test('a crash of its process is recorded as an event and counted', async () => {
+    assert.match(manager.runtime.registry.render(), /^tenantry_control_plane_exits_total\{engine="dedicated"\} 0$/m)
     process.kill(findChildByTitle(`tenantry cluster ${at.namespace}/own`), 'SIGKILL')
     await waitForEvent('ControlPlaneExited', /the dedicated control plane is restarting: .* exited with SIGKILL/)
     await manager.manager.settled(at.namespace, 'own')

@@ -50,7 +50,7 @@ testEngine('remote engine with child processes', async (options) => ({
 for (const [event, skip, end] of [
   ['crashes', false, () => signalChild('SIGKILL')],
   ['does not respond to the stop', SKIP_VARIANT, (plane) => plane[Symbol.asyncDispose]()],
-  ['stays frozen', SKIP_VARIANT, () => undefined],
+  ['stays frozen', SKIP_VARIANT, async (plane) => assert.match(await plane.exited, /killed by the manager/)],
 ] as const)
   test(`RemoteEngine closes the connections on their way to a child process that ${event}`, { skip }, async () => {
     await using cleanup = new AsyncDisposableStack()

@@ -58,5 +58,5 @@ test('Forwarder closes the link of a process that neither accepts a connection n
   const link = new Link(new PassThrough(), expiresAtOnce, 'pipe')
   const peer = await server.listen('127.0.0.1', '127.0.0.1')
   new Forwarder(link, peer, { port: 443, mayServe: () => true }, () => undefined).accept(new Socket())
-  assert.match(await link.closed, /getRevision has taken more than/)
+  assert.match(await link.closed, /has not responded to getRevision for 30 s/)
 })

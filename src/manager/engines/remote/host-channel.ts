@@ -107,7 +107,9 @@ export class HostChannel {
   async close(): Promise<void> {
     this.#closed = true
     for (const file of this.#backups.values())
-      file.destroy(new Error("the control plane's process exited during the backup"))
+      file.destroy(
+        new Error("the control plane's process has exited or stopped responding; try again when it has restarted"),
+      )
     for (const given of this.#serviceWrites.values()) given.end()
     this.#serviceWrites.clear()
     for (const opened of [...this.#retiredProxies, this.#proxy]) await (await opened?.catch(() => undefined))?.close()

@@ -86,7 +86,7 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
   /** Sends a message, which the other side emits as the event `message`. */
   send(message: object, callback?: (error: Error | null) => void): boolean {
     const isSent = this.#write({ message })
-    callback?.(isSent ? null : new Error('the link is closed'))
+    callback?.(isSent ? null : new Error(this.#reason ?? 'the link is closed'))
     return isSent
   }
 
@@ -104,7 +104,9 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
     const id = ++this.#lastCall
     const reply = Promise.withResolvers<unknown>()
     this.#pending.set(id, reply)
-    const cancel = this.#clock.after(timeoutMs, () => this.destroy(`${method} has taken more than ${timeoutMs} ms`))
+    const cancel = this.#clock.after(timeoutMs, () =>
+      this.destroy(`the other side has not responded to ${method} for ${timeoutMs / 1000} s`),
+    )
     try {
       if (!this.#write({ call: { id, method, parameter } }))
         reply.reject(new Error(this.#reason ?? 'the link is closed'))

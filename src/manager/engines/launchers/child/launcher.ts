@@ -53,7 +53,10 @@ export class ChildLauncher implements Launcher {
       link,
       host: '127.0.0.1',
       programs: kubernetes && { directory: this.#programs.getDirectory(kubernetes.version) },
-      ended: link.closed.then(async (reason) => `its process exited with ${await waitForExit()} (${reason})`),
+      ended: link.closed.then(async (reason) => {
+        const status = await waitForExit()
+        return `its process ${child.killed ? 'was killed by the manager' : `exited with ${status}`} (${reason})`
+      }),
       adopt(socket) {
         unsent.add(socket)
         child.send('connection', socket, { keepOpen: true }, () => {
