@@ -17,7 +17,7 @@ export const SECTIONS: readonly Section[] = [
     title: 'API server',
     commands: ['bench/go-client.ts'],
     method:
-      'The reference is kube-apiserver 1.37.1 with etcd. A client-go program with 16 workers creates 2,000 pods, patches their status and lists them 16 times,\nwithout controllers. Fresh is the first pass after a start, and warm the third. Plan with warm for a server that keeps running.',
+      'The reference is kube-apiserver 1.37.1 with etcd. A client-go program with 16 workers creates 2,000 pods, patches their status and lists them 16 times,\nwithout controllers. Fresh is the first pass after a start, and warm the third. A server that keeps running is warm.',
     reference: 'kube-apiserver',
     hasPlot: true,
   },
