@@ -1,12 +1,10 @@
 /** Handles backup and restore requests. A client annotates the VirtualCluster, and the manager answers with its endpoint. */
 import { createReadStream, createWriteStream } from 'node:fs'
 import { rm, stat } from 'node:fs/promises'
-import { dirname } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { randomUUID, timingSafeEqual } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import type { Client } from '../../client/contract.ts'
-import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
 import { corruptBackupError } from '../../cluster/backup/format.ts'
@@ -19,22 +17,16 @@ import type { RestoreMarkers } from '../replicas/restore-markers.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { IdentifiedState } from '../state/identify.ts'
 import { keyOf, type StateRegistry } from '../state/registry.ts'
-import {
-  BACKUP_ENDPOINT_ANNOTATION,
-  KUBECONFIG_KEY,
-  getTransferSecretName,
-  kubeconfigSecretName,
-  TRANSFER_ANNOTATION,
-  type VirtualCluster,
-} from '../api/virtual-cluster.ts'
+import { BACKUP_ENDPOINT_ANNOTATION, TRANSFER_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
+import { authorizeTransfer, ensureTransferSecret, readKubeconfigHash } from './authorization.ts'
 import { NoRoomError, type CopyAdmission, type CopyTarget } from './copy-admission.ts'
-import { measureFreeBytes } from './free-space.ts'
+import { checkSpaceWhileWriting } from './free-space.ts'
 import { PendingRestores, type PendingRestore, type RestoreKind } from './pending-restores.ts'
 import type { SharedUploads } from './shared-uploads.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
 import { recordOwnFields } from '../api/effective-spec.ts'
 import { revertUnappliedEdits } from '../api/spec-in-force.ts'
-import { BackupServer, sha256Hex, TransferError, type BackupServerOptions, type ExpectedTransfer } from './server.ts'
+import { BackupServer, TransferError, type BackupServerOptions, type ExpectedTransfer } from './server.ts'
 import { getUid, type StateId } from '../api/ids.ts'
 import { getQuarantineLevel, type QuarantineLevel } from '../api/quarantine.ts'
 import type { Trials } from '../quarantine/trials.ts'
@@ -82,8 +74,6 @@ interface RunningTransfer extends Disposable {
 }
 
 const REQUEST_PATTERN = /^(backup|restore):([0-9a-f]{64})$/
-/** Free space is checked after this many bytes. */
-const SPACE_CHECK_BYTES = 16 << 20
 /** A file may be this much larger than twice its content. Padding would otherwise let an upload fill the database. */
 const FILE_SLACK_BYTES = 4 << 20
 
@@ -219,6 +209,7 @@ export class Transfers {
   ): Promise<void> {
     const request = parseRequest(object)
     if (request === undefined) return
+    const { host } = this.#options
     const { namespace = '', name = '', annotations } = object.metadata
     // The endpoint for a concurrent request may have replaced this one before its client saw it.
     const isAnnounced = annotations?.[BACKUP_ENDPOINT_ANNOTATION]?.includes(request.hash) === true
@@ -227,16 +218,18 @@ export class Transfers {
       verb: request.verb,
       of: keyOf(object),
       authorize: (hash) =>
-        this.#authorize(object, state, request.verb, hash).then(() => this.#begin(object, state.id, request.verb)),
+        authorizeTransfer(host, object, state, request.verb, hash).then(() =>
+          this.#begin(object, state.id, request.verb),
+        ),
       download: () => this.#download(object, state),
       upload: (file, newVolumes) => this.#upload(object, state.id, findTarget, file, newVolumes),
     }
-    if (request.verb === 'backup' && state.state === 'kept') await this.#ensureTransferSecret(object)
-    const endpoint = await this.#server.expect(request.hash, transfer, (await this.#kubeconfigHash(object)) ?? '')
+    if (request.verb === 'backup' && state.state === 'kept') await ensureTransferSecret(host, object)
+    const endpoint = await this.#server.expect(request.hash, transfer, (await readKubeconfigHash(host, object)) ?? '')
     const body = {
       metadata: { uid: object.metadata.uid, annotations: { [BACKUP_ENDPOINT_ANNOTATION]: JSON.stringify(endpoint) } },
     }
-    await this.#options.host.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace })
+    await host.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace })
   }
 
   /** Returns what the header of a backup would record now. @throws TransferError if no backup may be taken */
@@ -288,44 +281,6 @@ export class Transfers {
     const transfer: RunningTransfer = { id, verb, stopped: new AbortController(), [Symbol.dispose]: forget }
     this.#running.add(transfer)
     return transfer
-  }
-
-  async #authorize(
-    object: VirtualCluster,
-    { state }: IdentifiedState,
-    verb: ExpectedTransfer['verb'],
-    hash = '',
-  ): Promise<void> {
-    const known = await this.#kubeconfigHash(object)
-    // A cluster that has never run has no keys to protect, but a copy has the data of its source.
-    if (known === undefined && (state !== 'kept' || (verb === 'restore' && object.status?.endpoint === undefined)))
-      return
-    const given = Buffer.from(hash)
-    if (known !== undefined && known.length === given.length && timingSafeEqual(Buffer.from(known), given)) return
-    const secret = `${object.metadata.namespace!}/${kubeconfigSecretName(object.metadata)}`
-    const absence = known === undefined ? ', which does not exist; see the condition Ready' : ''
-    throw new TransferError(403, `a backup or restore requires permission to read the Secret ${secret}${absence}`)
-  }
-
-  async #ensureTransferSecret(object: VirtualCluster): Promise<void> {
-    if (object.status?.endpoint !== undefined || (await this.#kubeconfigHash(object)) !== undefined) return
-    const { name = '', namespace = '', uid = '' } = object.metadata
-    const ownerReferences = [{ apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', name, uid }]
-    const metadata = { name: getTransferSecretName(object.metadata), ownerReferences }
-    const data = { [KUBECONFIG_KEY]: btoa(randomUUID()) }
-    await this.#options.host.create(
-      resources.secrets,
-      { apiVersion: 'v1', kind: 'Secret', metadata, data },
-      { namespace },
-    )
-  }
-
-  /** Returns the hash of the kubeconfig Secret or of its substitute, or undefined if neither exists. */
-  async #kubeconfigHash({ metadata }: VirtualCluster): Promise<string | undefined> {
-    const read = (name: string) =>
-      ignoreNotFound(this.#options.host.get(resources.secrets, name, { namespace: metadata.namespace! }))
-    const secret = (await read(kubeconfigSecretName(metadata))) ?? (await read(getTransferSecretName(metadata)))
-    return secret && sha256Hex((secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
   }
 
   /** A backup of older data would get the current time, and displace better ones. @throws TransferError */
@@ -458,21 +413,4 @@ function parseRequest({
 }: VirtualCluster): { readonly verb: ExpectedTransfer['verb']; readonly hash: string } | undefined {
   const [, verb, hash] = REQUEST_PATTERN.exec(metadata.annotations?.[TRANSFER_ANNOTATION] ?? '') ?? []
   return hash === undefined ? undefined : { verb: verb as ExpectedTransfer['verb'], hash }
-}
-
-/** Passes the bytes through while the volume of `place` has enough free space. */
-async function* checkSpaceWhileWriting(bytes: AsyncIterable<Uint8Array>, place: string): AsyncGenerator<Uint8Array> {
-  let until = 0
-  for await (const piece of bytes) {
-    if (until <= 0) {
-      if ((await measureFreeBytes(dirname(place))) <= 0)
-        throw new TransferError(
-          507,
-          "the manager's data volume has too little free space for the backup; enlarge the volume",
-        )
-      until = SPACE_CHECK_BYTES
-    }
-    until -= piece.length
-    yield piece
-  }
 }
