@@ -11,3 +11,8 @@ test('getShownEngine and getShownVersion follow the spec and the class until a s
   assert.deepEqual(show({ version: '' }, underClass), ['packed', undefined])
   assert.deepEqual(show({ version: 'v1.36' }, { version: 'v1.37.1' }), ['packed', undefined])
 })
+
+test('getShownEngine ignores the engine of a spec that is not in force', () => {
+  const status = { unappliedFields: [{ name: 'engine', inForce: 'packed' }] }
+  assert.equal(getShownEngine({ spec: { engine: 'dedicated' }, status }), 'packed')
+})

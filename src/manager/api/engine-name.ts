@@ -1,5 +1,6 @@
 import type { UpstreamServer } from './kubernetes.ts'
 import { getQuarantineLevel } from './quarantine.ts'
+import { revertUnappliedEdits } from './spec-in-force.ts'
 import type { VirtualCluster } from './virtual-cluster.ts'
 
 /** Whether kube-apiserver or a quarantine rules out the packed engine, whatever `spec.engine` is. */
@@ -18,7 +19,7 @@ export function getShownVersion({ spec, status }: VirtualCluster): string | unde
 
 /** Returns the engine to show to a user, such as `auto/packed`. A quarantine has a condition of its own. */
 export function getShownEngine(object: VirtualCluster): string {
-  const { spec, status } = object
+  const { spec, status } = revertUnappliedEdits(object)
   if (getShownVersion(object) !== undefined) return 'dedicated'
   const isChosen = spec.engine === 'auto' && status?.conditions?.some(({ type }) => type === 'EngineChosen') === true
   return isChosen && status.engine !== undefined ? `auto/${status.engine.name}` : spec.engine
