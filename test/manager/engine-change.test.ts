@@ -89,6 +89,10 @@ for (const store of ['sqlite', 'postgres', 'memory'])
       await checkEngine('dedicated')
       await setEngine('packed')
       await checkEngine('packed')
+      await eventually('an event closes the move', async () => {
+        const { items } = await host.client.list(resources.events, at)
+        return items.some(({ reason, message }) => reason === 'EngineChanged' && message.endsWith('packed'))
+      })
     },
   )
 

@@ -180,7 +180,7 @@ export const EVENT_REASONS = {
   ControlPlaneExited: 'The control plane has crashed or stopped responding, and restarts. The message gives the cause.',
   PortChanged: 'The port in `status.endpoint` has changed, so earlier kubeconfigs no longer work.',
   EngineChanging: 'The control plane is moving to the other engine. API requests wait until its data is loaded.',
-  EngineChanged: '`spec.engine: auto` has moved the control plane. The message gives the engine and the cause.',
+  EngineChanged: 'The control plane has moved. The message gives the engine and, for `spec.engine: auto`, the cause.',
   EngineNotChanged: 'A dedicated control plane cannot start, so the packed one serves. See the condition EngineChosen.',
   VersionNotApplied: 'The API server that `spec.kubernetes` selects cannot run. See the condition VersionApplied.',
   InitFailed: 'A part of `spec.init` cannot be applied. See the condition Initialized.',

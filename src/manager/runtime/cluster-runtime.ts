@@ -115,6 +115,8 @@ export class ClusterRuntime {
   failedMove: FailedMove | undefined
   /** Present while `spec.engine: auto` decides. During the wait for a pod, `wanted` differs from the running engine. */
   autoEngine: { readonly wanted: EngineChoice; readonly failure: EngineFailure | undefined } | undefined
+  /** The target of a move that has the event EngineChanging, until a control plane has started. */
+  announcedEngine: Running['engine'] | undefined
 
   /** The last exit of a control plane that the manager has not stopped, until it has an event. */
   unreportedExit: { readonly engine: Running['engine']; readonly reason: string } | undefined

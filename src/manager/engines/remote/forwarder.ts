@@ -64,7 +64,7 @@ export class Forwarder implements ProxiedConnections {
     })
   }
 
-  /** Closes the link unless the process responds in time. Without heartbeats, nothing else reveals a frozen child process. */
+  /** Closes the link unless the process responds in time. A pipe has no heartbeats, and not every cluster is polled for idleness. */
   probe(): void {
     if (this.#isProbing) return
     this.#isProbing = true

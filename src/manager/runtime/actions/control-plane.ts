@@ -119,11 +119,18 @@ async function runWith(
   if (running !== undefined && running.engine !== spec.engine) {
     const message = `the control plane is moving from the ${running.engine} to the ${spec.engine} engine; API requests wait until its data is loaded`
     context.event(object, 'Normal', 'EngineChanging', message)
+    runtime.announcedEngine = spec.engine
   }
   if (runtime.state === 'Serving') runtime.enter('Starting')
   await runtime.stop()
   if (running?.plane.pod !== undefined && pod === undefined) await deleteControlPlanePods(context, runtime.id)
-  return { running: await start(context, current, inputs, spec, fingerprint), conditions }
+  const started = await start(context, current, inputs, spec, fingerprint)
+  // With `status.engine`, the event follows from the status and has the cause: see lifecycle/events.ts.
+  const isInStatus = object.spec.engine === 'auto' && object.status?.engine !== undefined
+  if (runtime.announcedEngine === spec.engine && !isInStatus)
+    context.event(object, 'Normal', 'EngineChanged', `the control plane is ${spec.engine}`)
+  runtime.announcedEngine = undefined
+  return { running: started, conditions }
 }
 
 function buildSpec(
