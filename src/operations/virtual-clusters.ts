@@ -96,6 +96,8 @@ export interface WaitOptions<T> {
   readonly namespace: string
   readonly name: string
   readonly seconds: number
+  /** From when `seconds` count, as a value of `performance.now`. @default now */
+  readonly startedAt?: number
   /** The subject of the wait, for messages: `deletion of virtual cluster "a"`. */
   readonly subject: string
   /** Returns a value once the object is in the wanted state. The argument is undefined when the object does not exist. */
@@ -105,10 +107,13 @@ export interface WaitOptions<T> {
 /** Milliseconds after which the reason for waiting is printed, and then each change of it. */
 const NOTICE_DELAY_MS = 3000
 
+export const getRemainingMs = (startedAt: number, seconds: number): number =>
+  Math.max(0, startedAt + seconds * 1000 - performance.now())
+
 /** Watches a virtual cluster until `done` returns a value. @throws CliError on timeout */
 export async function waitFor<T>(
   host: Omit<Host, 'connection'>,
-  { namespace, name, seconds, subject, done }: WaitOptions<T>,
+  { namespace, name, seconds, startedAt = performance.now(), subject, done }: WaitOptions<T>,
 ): Promise<T> {
   const fieldSelector = `metadata.name=${name}`
   const informer = host.client.informer<VirtualCluster>(resources.virtualclusters, { namespace, fieldSelector })
@@ -128,7 +133,7 @@ export async function waitFor<T>(
         const message = `timed out after ${seconds} s waiting for ${subject}: ${rejection ?? why()}`
         reject(new CliError(message, exitCodes.timeout, `See "${host.again(`status ${name}`)}" for details.`))
       }
-      timers.push(setTimeout(() => void late(), seconds * 1000))
+      timers.push(setTimeout(() => void late(), getRemainingMs(startedAt, seconds)))
       const check = (object: VirtualCluster | undefined): void => {
         try {
           const value = done(object)

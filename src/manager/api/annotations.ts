@@ -1,9 +1,19 @@
-/** Completes requests that clients make through annotations. */
+/** Writes and completes the requests that clients make through annotations. */
 import type { Client, Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 
 const toPath = (key: string): string => `/metadata/annotations/${key.replaceAll('/', '~1')}`
+
+/** Fails if the object has been recreated. */
+export async function addAnnotations(
+  host: Client,
+  resource: Resource,
+  { metadata: { uid, name = '', namespace = '' } }: KubeObject,
+  annotations: Readonly<Record<string, string>>,
+): Promise<void> {
+  await host.patch(resource, name, { type: 'merge', body: { metadata: { uid, annotations } } }, { namespace })
+}
 
 /**
  * Removes the annotation `key` and applies `changes`, in which null removes an annotation. Does nothing if `key` no longer

@@ -283,6 +283,12 @@ export const TRANSFER_ANNOTATION = 'tenantry.dev/transfer'
 /** Where the manager listens for the requested transfer: a `BackupEndpoint` as JSON. */
 export const BACKUP_ENDPOINT_ANNOTATION = 'tenantry.dev/transfer-door'
 
+/**
+ * Has a new value for each accepted upload, and stays until no upload remains to be restored. Only the manager writes it,
+ * whereas any concurrent client replaces TRANSFER_ANNOTATION.
+ */
+export const RESTORING_ANNOTATION = 'tenantry.dev/restoring'
+
 /** The namespace of the installation that an object belongs to. */
 export const INSTALLATION_ANNOTATION = 'tenantry.dev/installation'
 

@@ -17,7 +17,12 @@ import type { RestoreMarkers } from '../replicas/restore-markers.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { IdentifiedState } from '../state/identify.ts'
 import { keyOf, type StateRegistry } from '../state/registry.ts'
-import { BACKUP_ENDPOINT_ANNOTATION, TRANSFER_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
+import {
+  BACKUP_ENDPOINT_ANNOTATION,
+  RESTORING_ANNOTATION,
+  TRANSFER_ANNOTATION,
+  type VirtualCluster,
+} from '../api/virtual-cluster.ts'
 import { authorizeTransfer, ensureTransferSecret, readKubeconfigHash } from './authorization.ts'
 import { NoRoomError, type CopyAdmission, type CopyTarget } from './copy-admission.ts'
 import { checkSpaceWhileWriting } from './free-space.ts'
@@ -31,7 +36,7 @@ import { getUid, type StateId } from '../api/ids.ts'
 import { getQuarantineLevel, type QuarantineLevel } from '../api/quarantine.ts'
 import type { Trials } from '../quarantine/trials.ts'
 import { readBackup } from '../../cluster/backup/file.ts'
-import { replaceAnnotations } from '../api/annotations.ts'
+import { addAnnotations, replaceAnnotations } from '../api/annotations.ts'
 import { chooseRestoredDataId } from '../state/data-ids.ts'
 import { describeOutdatedCopy } from '../state/outdated.ts'
 import { hasPhase } from '../api/readiness.ts'
@@ -71,6 +76,8 @@ interface RunningTransfer extends Disposable {
   readonly id: StateId
   readonly verb: ExpectedTransfer['verb']
   readonly stopped: AbortController
+  /** Whether the upload has passed admission, from when on the VirtualCluster may have RESTORING_ANNOTATION. */
+  isAccepted?: true
 }
 
 const REQUEST_PATTERN = /^(backup|restore):([0-9a-f]{64})$/
@@ -126,6 +133,13 @@ export class Transfers {
     if (!this.isRestoreRequested(object)) return
     const changes = { [BACKUP_ENDPOINT_ANNOTATION]: null }
     await replaceAnnotations(this.#options.host, resources.virtualclusters, object, TRANSFER_ANNOTATION, changes)
+  }
+
+  /** Removes RESTORING_ANNOTATION unless an upload remains. The status must already show the result of the restore. */
+  async unmarkRestored(object: VirtualCluster, id: StateId): Promise<void> {
+    if (object.metadata.annotations?.[RESTORING_ANNOTATION] === undefined || this.hasUpload(id)) return
+    if (this.#running.values().some((transfer) => transfer.id === id && transfer.isAccepted)) return
+    await replaceAnnotations(this.#options.host, resources.virtualclusters, object, RESTORING_ANNOTATION)
   }
 
   async #finishRestore(id: StateId, upload: PendingRestore): Promise<void> {
@@ -210,7 +224,7 @@ export class Transfers {
     const request = parseRequest(object)
     if (request === undefined) return
     const { host } = this.#options
-    const { namespace = '', name = '', annotations } = object.metadata
+    const { annotations } = object.metadata
     // The endpoint for a concurrent request may have replaced this one before its client saw it.
     const isAnnounced = annotations?.[BACKUP_ENDPOINT_ANNOTATION]?.includes(request.hash) === true
     if (isAnnounced && this.#server.expects(request.hash)) return
@@ -226,10 +240,11 @@ export class Transfers {
     }
     if (request.verb === 'backup' && state.state === 'kept') await ensureTransferSecret(host, object)
     const endpoint = await this.#server.expect(request.hash, transfer, (await readKubeconfigHash(host, object)) ?? '')
-    const body = {
-      metadata: { uid: object.metadata.uid, annotations: { [BACKUP_ENDPOINT_ANNOTATION]: JSON.stringify(endpoint) } },
-    }
-    await host.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace })
+    await this.#annotate(object, BACKUP_ENDPOINT_ANNOTATION, JSON.stringify(endpoint))
+  }
+
+  #annotate(object: VirtualCluster, key: string, value: string): Promise<void> {
+    return addAnnotations(this.#options.host, resources.virtualclusters, object, { [key]: value })
   }
 
   /** Returns what the header of a backup would record now. @throws TransferError if no backup may be taken */
@@ -358,6 +373,8 @@ export class Transfers {
       )
       try {
         await this.#admitVersion(target.object, kubernetesVersion)
+        transfer.isAccepted = true
+        await this.#annotate(object, RESTORING_ANNOTATION, randomUUID())
         await this.#commit(id, isCopy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place, usage)
       } catch (error) {
         copies.release(id)
@@ -369,8 +386,8 @@ export class Transfers {
       throw new TransferError(error instanceof NoRoomError ? 507 : 422, error.message)
     } finally {
       await rm(place, { force: true })
+      if (transfer.isAccepted) this.#options.enqueue(object)
     }
-    this.#options.enqueue(object)
   }
 
   /** Until a cluster has run, only the status can tell a later edit of the spec that it is a downgrade. @throws InvalidSpecError */

@@ -130,6 +130,7 @@ export class Reconciler {
       const isDelayed = await step(this.#followQuarantine(pass.subject.object, runtime))
       pass.choice = await step(this.#readSettings(pass.subject, isDelayed))
       await pass.run(isDelayed)
+      await context.transfers.unmarkRestored(pass.subject.object, runtime.id)
     } catch (error) {
       runtime.isStatusUncertain = true
       // Another writer has changed the object, and the retry reads the new version.

@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { json } from 'node:stream/consumers'
 import { resources } from '../../client/resources.ts'
-import { replaceAnnotations } from '../../manager/api/annotations.ts'
+import { addAnnotations, replaceAnnotations } from '../../manager/api/annotations.ts'
 import { sha256Hex, computeSeal, type BackupEndpoint } from '../../manager/backup/server.ts'
 import {
   BACKUP_ENDPOINT_ANNOTATION,
@@ -18,7 +18,7 @@ import {
   type VirtualCluster,
 } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes } from '../errors.ts'
-import { waitFor, type Host } from '../virtual-clusters.ts'
+import { getRemainingMs, waitFor, type Host } from '../virtual-clusters.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { ignoreNotFound, ignoreReasons } from '../../client/errors.ts'
 
@@ -45,17 +45,8 @@ export async function cancelTransfer(host: Host, object: VirtualCluster, { annot
   await replaceAnnotations(host.client, resources.virtualclusters, requested, TRANSFER_ANNOTATION, changes)
 }
 
-async function annotate(
-  { client }: Host,
-  { metadata: { uid, name, namespace } }: VirtualCluster,
-  annotations: Ticket['annotations'],
-): Promise<void> {
-  const body = { metadata: { uid, annotations } }
-  await client.patch(resources.virtualclusters, name!, { type: 'merge', body }, { namespace: namespace! })
-}
-
 export interface BackupConnection extends AsyncDisposable {
-  /** Downloads a backup. */
+  /** Downloads a backup, which must begin within the timeout of the connection. */
   get(): Promise<IncomingMessage>
   put(file: Readable, newVolumes: boolean): Promise<void>
 }
@@ -69,14 +60,16 @@ export async function connectToBackupServer(
 ): Promise<BackupConnection> {
   const { namespace, name } = object.metadata as { namespace: string; name: string }
   const expected = own.annotations[TRANSFER_ANNOTATION]
-  const deadline = performance.now() + seconds * 1000
+  const startedAt = performance.now()
   let backupEndpoint: BackupEndpoint | 'taken'
   for (let now = object; ; now = await host.client.get(resources.virtualclusters, name, { namespace })) {
-    if (now.metadata.annotations?.[TRANSFER_ANNOTATION] !== expected) await annotate(host, object, own.annotations)
+    if (now.metadata.annotations?.[TRANSFER_ANNOTATION] !== expected)
+      await addAnnotations(host.client, resources.virtualclusters, object, own.annotations)
     backupEndpoint = await waitFor(host, {
       namespace,
       name,
       seconds,
+      startedAt,
       subject: `the manager of virtual cluster "${name}"`,
       done(seen) {
         const { [BACKUP_ENDPOINT_ANNOTATION]: announced, [TRANSFER_ANNOTATION]: requested } =
@@ -88,7 +81,7 @@ export async function connectToBackupServer(
       },
     })
     if (backupEndpoint !== 'taken') break
-    if (performance.now() > deadline)
+    if (getRemainingMs(startedAt, seconds) === 0)
       throw new CliError(
         `timed out after ${seconds} s, because other backups or restores of virtual cluster "${name}" keep replacing this request`,
         exitCodes.timeout,
@@ -110,7 +103,11 @@ export async function connectToBackupServer(
   return {
     async get() {
       const outgoing = request({ ...at, method: 'GET' }).end()
-      return checkResponse(await awaitResponse(outgoing))
+      const message = `timed out after ${seconds} s waiting for the data of virtual cluster "${name}"`
+      const hint = `Raise --timeout, or see "${host.again(`status ${name}`)}".`
+      const expire = (): void => void outgoing.destroy(new CliError(message, exitCodes.timeout, hint))
+      using _timer = setTimeout(expire, getRemainingMs(startedAt, seconds))
+      return await checkResponse(await awaitResponse(outgoing))
     },
     async put(file, newVolumes) {
       const outgoing = request({ ...at, method: 'PUT', headers: { ...headers, 'x-new-volumes': String(newVolumes) } })

@@ -9,7 +9,12 @@ import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.t
 import { selectFields } from '../../manager/api/fields.ts'
 import { ACCEPT_VERSION_ANNOTATION } from '../../manager/api/kubernetes.ts'
 import { findUnappliedVersion, hasVersionFailed } from '../../manager/api/readiness.ts'
-import { STATE_ANNOTATION, TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import {
+  RESTORING_ANNOTATION,
+  STATE_ANNOTATION,
+  TRANSFER_ANNOTATION,
+  type VirtualCluster,
+} from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { printAuditWarning } from '../audit-notes.ts'
 import { printExpiryNotice } from '../expiry.ts'
@@ -143,7 +148,7 @@ export async function restoreBackup(
       )
     throw toCliError(error, `cannot restore virtual cluster "${name}"`)
   }
-  const now = await waitUntilRestored(host, namespace, name, own, timeoutSeconds)
+  const now = await waitUntilRestored(host, target.object, own, timeoutSeconds)
   const state = now.status?.phase === 'Paused' ? 'is paused and was restored to its state' : 'was restored to its state'
   host.notify(
     `virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${formatCount(objects - skipped.union(new Set(strayKeys)).size, 'object')}`,
@@ -269,14 +274,25 @@ async function* readBackupLines(file: string, wanted: number, skipped: ReadonlyS
   }
 }
 
-/** Waits until the virtual cluster has the restored data, which the manager reports by removing the request. @throws CliError */
-function waitUntilRestored(
+/**
+ * Waits until the virtual cluster has the restored data. The manager reports that by removing the request and its own mark.
+ * @param before the VirtualCluster before the upload
+ * @throws CliError
+ */
+async function waitUntilRestored(
   host: Host,
-  namespace: string,
-  name: string,
+  before: VirtualCluster,
   own: Ticket,
   timeoutSeconds: number,
 ): Promise<VirtualCluster> {
+  const { namespace = '', name = '' } = before.metadata
+  const uploaded = await getVirtualCluster(host, namespace, name)
+  const isPending = ({ metadata: { resourceVersion, annotations = {} } }: VirtualCluster): boolean =>
+    // The informer may not have the mark yet.
+    Number(resourceVersion) < Number(uploaded.metadata.resourceVersion) ||
+    annotations[TRANSFER_ANNOTATION]?.endsWith(own.hash) === true ||
+    // After a rollback, the manager neither replaces nor removes an old mark.
+    ![undefined, before.metadata.annotations?.[RESTORING_ANNOTATION]].includes(annotations[RESTORING_ANNOTATION])
   return waitFor(host, {
     namespace,
     name,
@@ -297,8 +313,7 @@ function waitUntilRestored(
           exitCodes.failed,
           `See "${host.again(`status ${name}`)}" for details.`,
         )
-      const waits = now?.metadata.annotations?.[TRANSFER_ANNOTATION]?.endsWith(own.hash) === true
-      return (isServing || phase === 'Paused' || phase === 'Pausing') && !waits ? now : undefined
+      return (isServing || phase === 'Paused' || phase === 'Pausing') && !isPending(now!) ? now : undefined
     },
   })
 }

@@ -104,6 +104,7 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     forget,
     reportRestored,
     cancel: () => undefined,
+    unmarkRestored: () => undefined,
     fetchUpload: () => undefined,
     isRestoreInterrupted: () => false,
     listBusyClusters: () => [],
