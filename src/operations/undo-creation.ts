@@ -8,14 +8,21 @@ import type { Host } from './virtual-clusters.ts'
 /** The manager writes the object several times during a start. */
 const MAX_ATTEMPTS = 10
 
-/** Returns whether the object is deleted. It stays if it has adopted earlier data, which its deletion would destroy. */
-export async function undoCreation({ client }: Host, { metadata }: VirtualCluster): Promise<boolean> {
+/**
+ * Returns whether the object is deleted. It stays if it has adopted earlier data, which its deletion would destroy.
+ * @param isInUse also keeps it, for another command
+ */
+export async function undoCreation(
+  { client }: Host,
+  { metadata }: VirtualCluster,
+  isInUse?: (object: VirtualCluster) => boolean,
+): Promise<boolean> {
   const { name = '', namespace = '', uid = '' } = metadata
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++)
     try {
       let object = await client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
       if (object.metadata.uid !== uid) return true
-      if (hasAdoptedState(object)) return false
+      if (hasAdoptedState(object) || isInUse?.(object) === true) return false
       // The status may not show the protection of the class yet.
       if (object.spec.deletionProtection ?? object.spec.className) {
         const { resourceVersion } = object.metadata

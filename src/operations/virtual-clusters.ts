@@ -117,7 +117,8 @@ export async function waitFor<T>(
 ): Promise<T> {
   const fieldSelector = `metadata.name=${name}`
   const informer = host.client.informer<VirtualCluster>(resources.virtualclusters, { namespace, fieldSelector })
-  const why = (): string => describeState(informer.get(namespace, name))
+  const why = (): string =>
+    informer.synced ? describeState(informer.get(namespace, name)) : 'the host has not listed it yet'
   let lastReason: string | undefined
   const printReason = (): void => {
     if (lastReason !== why()) host.notify(`waiting for ${subject}: ${(lastReason = why())}`)

@@ -1,11 +1,14 @@
 /** A VirtualCluster has room for one transfer request, so concurrent commands replace each other's. */
 import assert from 'node:assert/strict'
-import { createWriteStream, readdirSync } from 'node:fs'
+import { createWriteStream, mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
+import { openOutput } from '../../src/operations/backup/output-file.ts'
 import { restoreBackup, selectBackups } from '../../src/operations/backup/restore.ts'
 import { saveBackup } from '../../src/operations/backup/save.ts'
 import { eventually } from '../support/eventually.ts'
@@ -22,10 +25,25 @@ async function startCluster(cleanup: AsyncDisposableStack) {
   const { metadata } = await host.create('red')
   await host.phase('red', 'Running')
   const patch = (body) => host.client.patch(resources.virtualclusters, 'red', { type: 'merge', body }, at)
+  const user = { client, connection, again: (words) => words, notify() {} }
+  const file = host.path('red.backup')
+  await saveBackup(user, await host.get('red'), cleanup.use(createWriteStream(file)), 60)
+  const [backup] = await selectBackups(file, file, [])
   return {
     host,
     patch,
-    user: { client, connection, again: (words) => words, notify() {} },
+    user,
+    restore: (settings = {}) => restoreBackup(user, backup, { timeoutSeconds: 60, ...settings }),
+    /** Runs once, when a client has its endpoint and reads the kubeconfig Secret. */
+    beforeTransfer(work) {
+      const get = client.get.bind(client)
+      client.get = async (resource, ...rest) => {
+        if (resource !== resources.secrets) return get(resource, ...rest)
+        client.get = get
+        await work()
+        return get(resource, ...rest)
+      }
+    },
     annotate: (key, value) => patch({ metadata: { annotations: { [`tenantry.dev/${key}`]: value } } }),
     readMark: async () => (await host.get('red')).metadata.annotations['tenantry.dev/restoring'],
     getPlane: () => eventually('red is served', () => running.manager.controlPlane(metadata.uid)),
@@ -37,23 +55,15 @@ for (const [verb, phase] of [
   ['restore', 'Running'],
   ['backup', 'Paused'],
 ])
-  test(`restoreBackup waits for the data of a ${phase} cluster after a ${verb} has replaced its request`, async (t) => {
+  test(`restoreBackup waits for the data of a ${phase} cluster after a ${verb} has replaced its request`, async () => {
     await using cleanup = new AsyncDisposableStack()
-    const { host, user, patch, annotate, readMark, getPlane } = await startCluster(cleanup)
-    const file = host.path('red.backup')
-    await saveBackup(user, await host.get('red'), cleanup.use(createWriteStream(file)), 60)
+    const { host, restore, beforeTransfer, patch, annotate, readMark, getPlane } = await startCluster(cleanup)
     await (await getPlane()).admin.create(resources.configmaps, { metadata: { name: 'later' } }, inDefault)
     await patch({ spec: { paused: phase === 'Paused' } })
     await host.phase('red', phase)
 
-    // The client reads the Secret between the announcement of its endpoint and its upload.
-    const get = user.client.get.bind(user.client)
-    t.mock.method(user.client, 'get', async (resource, ...rest) => {
-      if (resource === resources.secrets) await annotate('transfer', `${verb}:${OTHER_HASH}`)
-      return get(resource, ...rest)
-    })
-    const [backup] = await selectBackups(file, file, [])
-    await restoreBackup(user, backup, { timeoutSeconds: 60 })
+    beforeTransfer(() => annotate('transfer', `${verb}:${OTHER_HASH}`))
+    await restore()
     assert.deepEqual(readdirSync(host.path('one/incoming')), [])
     assert.equal(await readMark(), undefined)
 
@@ -76,4 +86,70 @@ test('saveBackup ends after its timeout if the control plane sends no data', asy
     code: 4,
     message: /timed out after 3 s/,
   })
+})
+
+for (const paused of [false, true])
+  test(`restoreBackup neither replaces nor deletes a ${paused ? 'paused' : 'running'} copy that another restore has filled`, async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const { host, restore, beforeTransfer } = await startCluster(cleanup)
+    beforeTransfer(() => restore({ as: 'blue' }))
+    await assert.rejects(restore({ as: 'blue', changeSpec: (spec) => ({ ...spec, paused }) }), /already/)
+    assert.equal((await host.get('blue')).metadata.deletionTimestamp, undefined)
+  })
+
+test('restoreBackup replaces no cluster with a copy because of the request of an interrupted restore', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, restore } = await startCluster(cleanup)
+  await host.create('blue')
+  await host.phase('blue', 'Running')
+  const body = { metadata: { annotations: { 'tenantry.dev/transfer': `restore:${OTHER_HASH}` } } }
+  await host.client.patch(resources.virtualclusters, 'blue', { type: 'merge', body }, at)
+  await assert.rejects(restore({ as: 'blue' }), /already exists/)
+})
+
+test('restoreBackup tells an interrupting user whether the restore continues', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { user, restore, beforeTransfer } = await startCluster(cleanup)
+  const notices = []
+  user.notifyOnInterrupt = (describe) => {
+    beforeTransfer(() => notices.push(describe()))
+    return () => notices.push(describe())
+  }
+  await restore()
+  assert.match(notices.join('\n'), /has not changed the data.*\n.*continues/)
+})
+
+test('saveBackup explains a download that the manager ends early', async (t) => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, user, getPlane } = await startCluster(cleanup)
+  const file = new PassThrough()
+  file.write(readFileSync(host.path('red.backup')).subarray(0, 100))
+  t.mock.method(await getPlane(), 'backup', () => file)
+  const out = new PassThrough().once('data', () => file.destroy(new Error('stopped')))
+  await assert.rejects(saveBackup(user, await host.get('red'), out, 60), /before the backup was complete/)
+})
+
+test('saveBackup calls the saved spec invalid only if no values in force replace the edit', async (t) => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, user, patch } = await startCluster(cleanup)
+  await patch({ spec: { sleep: { schedule: '99 * * * *' } } })
+  const notify = t.mock.method(user, 'notify')
+  await saveBackup(user, await host.phase('red', 'Failed'), new PassThrough().resume(), 60)
+  assert.match(notify.mock.calls.at(-1).arguments[0], /values in force .*spec\.sleep/)
+
+  const object = await host.get('red')
+  const status = { ...object.status, unappliedFields: undefined }
+  await saveBackup(user, { ...object, status }, new PassThrough().resume(), 60)
+  assert.match(notify.mock.calls.at(-1).arguments[0], /warning: .* has its invalid spec/)
+})
+
+test('openOutput without overwrite keeps a file that a concurrent backup has written', async () => {
+  using dir = mkdtempDisposableSync(join(tmpdir(), 'tenantry-output-'))
+  const file = join(dir.path, 'backup')
+  await using first = await openOutput(file, { overwrite: false })
+  await using second = await openOutput(file, { overwrite: false })
+  first.stream.write('first')
+  await first.commit()
+  await assert.rejects(second.commit(), /already exists/)
+  assert.equal(readFileSync(file, 'utf8'), 'first')
 })

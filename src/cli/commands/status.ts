@@ -1,6 +1,7 @@
 import { resources } from '../../client/resources.ts'
 import type { Client } from '../../client/contract.ts'
 import { getShownEngine, getShownVersion } from '../../manager/api/engine-name.ts'
+import { listUnappliedPaths } from '../../manager/api/spec-in-force.ts'
 import { describeServer } from '../../manager/api/kubernetes.ts'
 import { printAuditWarning } from '../../operations/audit-notes.ts'
 import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
@@ -42,12 +43,14 @@ export const command: Command = {
       const conditions = object.status?.conditions ?? []
       const version = getShownVersion(object)
       const unstarted = object.status?.version === undefined ? ' (not started yet)' : ''
+      const unapplied = listUnappliedPaths(object).join(', ')
       const quota = listQuotaUsage(object)
       print(readString(input, 'output'), { ...summarizeCluster(object), onHost }, () =>
         [
           `Name:       ${name}`,
           `Namespace:  ${object.metadata.namespace!}`,
           `Phase:      ${object.status?.phase ?? 'Pending'}`,
+          ...(unapplied === '' ? [] : [`Unapplied:  the edits of ${unapplied}; see the condition SpecValid`]),
           `Endpoint:   ${object.status?.endpoint ?? '<none>'}`,
           ...(object.spec.className ? [`Class:      ${object.spec.className}`] : []),
           `Engine:     ${getShownEngine(object)}`,

@@ -29,6 +29,9 @@ export function listUnappliedFields(object: VirtualCluster, valid: Partial<Virtu
     })
 }
 
+export const listUnappliedPaths = ({ status }: VirtualCluster): string[] =>
+  (status?.unappliedFields ?? []).map(({ name }) => `spec.${name}`)
+
 /** Returns the cluster with an own spec that has the values in force. */
 export function revertUnappliedEdits(object: VirtualCluster): VirtualCluster {
   const reverted = { ...object, spec: replaceFields(object.spec, object.status?.unappliedFields ?? []) }

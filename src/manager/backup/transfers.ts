@@ -138,8 +138,12 @@ export class Transfers {
   /** Removes RESTORING_ANNOTATION unless an upload remains. The status must already show the result of the restore. */
   async unmarkRestored(object: VirtualCluster, id: StateId): Promise<void> {
     if (object.metadata.annotations?.[RESTORING_ANNOTATION] === undefined || this.hasUpload(id)) return
-    if (this.#running.values().some((transfer) => transfer.id === id && transfer.isAccepted)) return
+    if (this.#isCommitting(id)) return
     await replaceAnnotations(this.#options.host, resources.virtualclusters, object, RESTORING_ANNOTATION)
+  }
+
+  #isCommitting(id: StateId): boolean {
+    return this.#running.values().some((transfer) => transfer.id === id && transfer.isAccepted)
   }
 
   async #finishRestore(id: StateId, upload: PendingRestore): Promise<void> {
@@ -372,8 +376,9 @@ export class Transfers {
         transfer.stopped.signal,
       )
       try {
-        await this.#admitVersion(target.object, kubernetesVersion)
+        if (isCopy) this.#requireNoData(target.object, id)
         transfer.isAccepted = true
+        await this.#admitVersion(target.object, kubernetesVersion)
         await this.#annotate(object, RESTORING_ANNOTATION, randomUUID())
         await this.#commit(id, isCopy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place, usage)
       } catch (error) {
@@ -388,6 +393,16 @@ export class Transfers {
       await rm(place, { force: true })
       if (transfer.isAccepted) this.#options.enqueue(object)
     }
+  }
+
+  /** Concurrent clients can all find the cluster empty, so the first accepted copy wins. @throws TransferError */
+  #requireNoData(object: VirtualCluster, id: StateId): void {
+    const hasData = this.#options.getStates().identify(object).state === 'kept' && !this.isRestoreInterrupted(id)
+    if (hasData || this.#isCommitting(id))
+      throw new TransferError(
+        409,
+        `virtual cluster ${keyOf(object)} already has data, which a copy never replaces; choose another name, or delete it first`,
+      )
   }
 
   /** Until a cluster has run, only the status can tell a later edit of the spec that it is a downgrade. @throws InvalidSpecError */

@@ -2,7 +2,7 @@
  * Writes the status and the finalizer of VirtualClusters, and the annotations that name their manager and their state.
  * A status update is one patch with the changed fields, and is skipped if nothing has changed.
  *
- * backup/transfers.ts writes the backup endpoint annotation and `status.dataVersion` itself, and the Cluster API provider applies the
+ * backup/transfers.ts writes the annotations of transfers and `status.dataVersion` itself, and the Cluster API provider applies the
  * VirtualClusters of its control planes.
  */
 import type { Client, Informer } from '../../client/contract.ts'

@@ -1,6 +1,6 @@
 /** The destination of a backup. An existing file is replaced only by a complete backup. */
 import { randomBytes } from 'node:crypto'
-import { open, realpath, rename, rm, stat } from 'node:fs/promises'
+import { open, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
@@ -24,8 +24,7 @@ export async function openOutput(
   if (file === undefined)
     return { stream: ignoreErrorEvents(process.stdout), commit: async () => {}, [Symbol.asyncDispose]: async () => {} }
   const existing = await stat(file).catch(() => undefined)
-  if (existing?.isFile() === true && !overwrite)
-    throw new CliError(`${file} already exists`, exitCodes.failed, 'Choose another file, or leave out --no-clobber.')
+  if (existing?.isFile() === true && !overwrite) throw createExistsError(file)
   if (existing?.isDirectory() === true) throw new CliError(`cannot write ${file}: it is a directory`, exitCodes.usage)
   // A rename would replace a device or a named pipe with a regular file.
   const isRegular = existing === undefined || existing.isFile()
@@ -45,6 +44,11 @@ export async function openOutput(
       const hasContent = ((await stat(target).catch(() => undefined))?.size ?? 0) > 0
       const destination =
         hasContent && !isComplete ? `${target}.${new Date().toISOString().replaceAll(':', '-')}.partial` : target
+      // Another backup may have taken the name meanwhile. Not every file system has hard links.
+      if (!overwrite)
+        await writeFile(destination, '', { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
+          throw error.code === 'EEXIST' ? createExistsError(file) : error
+        })
       await rename(partial, destination)
       // A user may be allowed to write into a directory but not to open it.
       await syncToDisk(dirname(target)).catch(() => undefined)
@@ -59,6 +63,9 @@ export async function openOutput(
     },
   }
 }
+
+const createExistsError = (file: string): CliError =>
+  new CliError(`${file} already exists`, exitCodes.failed, 'Choose another file, or leave out --no-clobber.')
 
 /** Write errors reach the caller through `writeChunk`. Without a listener, the event would also crash the process. */
 function ignoreErrorEvents(stream: Writable): Writable {

@@ -7,7 +7,7 @@ import { BackupError, formatTrailer, formatHeader, formatItem, type BackupHeader
 import { isReason } from '../../machinery/status.ts'
 import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.ts'
 import { selectFields } from '../../manager/api/fields.ts'
-import { ACCEPT_VERSION_ANNOTATION } from '../../manager/api/kubernetes.ts'
+import { ACCEPT_VERSION_ANNOTATION, getDataVersion } from '../../manager/api/kubernetes.ts'
 import { findUnappliedVersion, hasVersionFailed } from '../../manager/api/readiness.ts'
 import {
   RESTORING_ANNOTATION,
@@ -22,7 +22,7 @@ import { recreateOnHost } from '../new-cluster.ts'
 import { formatCount } from '../plural.ts'
 import { undoCreation } from '../undo-creation.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
-import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from './client.ts'
+import { connectToBackupServer, cancelTransfer, createTicket, isBrokenConnection, type Ticket } from './client.ts'
 import { printInitNotes } from './init-notes.ts'
 import { selectEachAt } from './point-in-time.ts'
 import { readSummaries, type Summary } from './summary.ts'
@@ -31,6 +31,13 @@ import { hasAdoptedState } from '../orphans.ts'
 
 const NEVER_REPLACES_HINT =
   'A copy never replaces a virtual cluster. Choose another name, or delete the existing one first.'
+
+/** What a user must know about a command that ends at each stage. */
+const OUTCOMES = {
+  requesting: 'has not changed the data; run it again',
+  uploading: 'continues only if the manager has received the whole file; run it again to be sure',
+  uploaded: 'continues, and replaces the data',
+} as const
 
 export interface SelectedBackup extends Summary {
   /** The position of the backup in the file. */
@@ -122,22 +129,32 @@ export async function restoreBackup(
     settings.acceptVersion ? { [ACCEPT_VERSION_ANNOTATION]: settings.acceptVersion } : {},
   )
   const skipped = new Set(settings.skipOversized === true ? oversizedKeys : [])
+  let stage: keyof typeof OUTCOMES = 'requesting'
+  const describeOutcome = (): string => `note: the restore of virtual cluster "${name}" ${OUTCOMES[stage]}`
+  const reportOutcome = (error: unknown): void => {
+    if (isBrokenConnection(error) || toCliError(error).code === exitCodes.timeout) host.notify(describeOutcome())
+  }
+  using notice = new DisposableStack()
+  notice.adopt(host.notifyOnInterrupt?.(describeOutcome), (cancel) => cancel?.())
   let target: Target | undefined
   try {
     target = await prepare(host, { name, namespace, copy, head, own, changeSpec: settings.changeSpec, timeoutSeconds })
     await using server = await connectToBackupServer(host, target.object, own, timeoutSeconds).catch(
       async (error: unknown) => {
-        // An adopted cluster starts, and its new kubeconfig Secret can invalidate the endpoint.
-        if (copy) await rejectAdoption(host, namespace, name)
+        // A cluster that has got other data starts, and its new kubeconfig Secret can invalidate the endpoint.
+        if (copy) await requireNoData(host, namespace, name)
         throw error
       },
     )
-    if (copy) await rejectAdoption(host, namespace, name)
+    if (copy) await requireNoData(host, namespace, name)
     const bytes =
       alone && skipped.size === 0 ? createReadStream(file) : compressBackup(readBackupLines(file, index, skipped))
+    stage = 'uploading'
     await server.put(bytes, newVolumes)
+    stage = 'uploaded'
   } catch (error) {
     await target?.undo().catch(() => undefined)
+    reportOutcome(error)
     if (oversizedKeys.length > skipped.size)
       host.notify('note: "tenantry restore --skip-oversized" leaves out the objects that are too large')
     if (target !== undefined && /spec\.(isolation|storeLimit)/.test(String(error)))
@@ -148,7 +165,11 @@ export async function restoreBackup(
       )
     throw toCliError(error, `cannot restore virtual cluster "${name}"`)
   }
-  const now = await waitUntilRestored(host, target.object, own, timeoutSeconds)
+  const now = await waitUntilRestored(host, target.object, own, timeoutSeconds).catch((error: unknown) => {
+    reportOutcome(error)
+    throw error
+  })
+  notice.dispose()
   const state = now.status?.phase === 'Paused' ? 'is paused and was restored to its state' : 'was restored to its state'
   host.notify(
     `virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${formatCount(objects - skipped.union(new Set(strayKeys)).size, 'object')}`,
@@ -174,13 +195,29 @@ export async function restoreBackup(
 }
 
 /** The manager has chosen the state by the time that it announces its endpoint. @throws CliError */
-async function rejectAdoption(host: Host, namespace: string, name: string): Promise<void> {
-  if (hasAdoptedState(await getVirtualCluster(host, namespace, name)))
+async function requireNoData(host: Host, namespace: string, name: string): Promise<void> {
+  const object = await getVirtualCluster(host, namespace, name)
+  if (hasAdoptedState(object))
     throw new CliError(
       `virtual cluster "${name}" continues with the data of an earlier one of this name, whose VirtualCluster was lost`,
       exitCodes.failed,
       NEVER_REPLACES_HINT,
     )
+  if (object.status?.endpoint !== undefined) throw createExistsError(object)
+}
+
+const createExistsError = ({ metadata: { name, namespace } }: VirtualCluster): CliError =>
+  new CliError(
+    `virtual cluster "${name!}" already exists in namespace "${namespace!}"`,
+    exitCodes.failed,
+    NEVER_REPLACES_HINT,
+  )
+
+/** Whether another restore has requested to fill the cluster, or the manager has accepted any backup for it. */
+function isClaimed(object: VirtualCluster, own: Ticket): boolean {
+  const request = object.metadata.annotations?.[TRANSFER_ANNOTATION] ?? ''
+  const hasData = (getDataVersion(object) ?? object.status?.endpoint) !== undefined
+  return hasData || (request.startsWith('restore:') && !request.endsWith(own.hash))
 }
 
 interface Target {
@@ -214,18 +251,14 @@ async function prepare(host: Host, request: RestoreRequest): Promise<Target> {
     return {
       object,
       created: true,
-      undo: async () => (await undoCreation(host, object)) || cancelTransfer(host, object, own),
+      undo: async () =>
+        (await undoCreation(host, object, (now) => isClaimed(now, own))) || cancelTransfer(host, object, own),
     }
   }
   // A copy may reuse only an object that an earlier attempt left waiting for its data.
   const isRequested = existing.metadata.annotations?.[TRANSFER_ANNOTATION]?.startsWith('restore:') === true
-  const isEmpty = readIncident(existing.status) === 'Restoring' && existing.status?.endpoint === undefined
-  if (copy && !isRequested && !isEmpty)
-    throw new CliError(
-      `virtual cluster "${name}" already exists in namespace "${namespace}"`,
-      exitCodes.failed,
-      NEVER_REPLACES_HINT,
-    )
+  const isWaiting = isRequested || readIncident(existing.status) === 'Restoring'
+  if (copy && (!isWaiting || existing.status?.endpoint !== undefined)) throw createExistsError(existing)
   if (request.changeSpec !== undefined)
     throw new CliError(
       `--set does not change virtual cluster "${name}", which already exists`,

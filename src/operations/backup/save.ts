@@ -1,8 +1,9 @@
 /** Writes the backups of virtual clusters to a stream. */
 import { PassThrough, type Writable } from 'node:stream'
 import { formatDocsLink } from '../../build/links.ts'
+import { listUnappliedPaths } from '../../manager/api/spec-in-force.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { CliError, toCliError } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { formatCount } from '../plural.ts'
 import type { Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, cancelTransfer, createTicket } from './client.ts'
@@ -41,7 +42,12 @@ export async function saveBackup(
         `warning: the backup of "${name!}" does not fit its own settings: ${problem}. Restore it with other settings, as with "tenantry restore --set"`,
       )
     const invalid = object.status?.conditions?.find(({ type }) => type === 'SpecValid')
-    if (invalid !== undefined)
+    const reverted = listUnappliedPaths(object)
+    if (reverted.length > 0)
+      host.notify(
+        `note: the backup of "${name!}" has the values in force instead of the unapplied ${reverted.join(', ')}`,
+      )
+    if (invalid !== undefined && !reverted.some((path) => invalid.message.includes(path)))
       host.notify(
         `warning: the backup of "${name!}" has its invalid spec, so a new cluster needs "tenantry restore --set": ${invalid.message}`,
       )
@@ -49,6 +55,14 @@ export async function saveBackup(
       host.notify(
         `warning: ${key} exceeds the limit on the size or nesting of an object; only "tenantry restore --skip-oversized" restores this backup, without that object`,
       )
+  } catch (error) {
+    // EPIPE would come from the output.
+    if ((error as NodeJS.ErrnoException).code !== 'ECONNRESET') throw error
+    throw new CliError(
+      'the connection to the manager ended before the backup was complete',
+      exitCodes.failed,
+      'A restart, pause, restore or engine change can end a backup, as can an output that stalls. Run the command again.',
+    )
   } finally {
     await cancelTransfer(host, object, own).catch(() => undefined)
   }

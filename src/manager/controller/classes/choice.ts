@@ -99,7 +99,8 @@ export async function findRestoreTarget(
   if (className === '') return describe(object.spec)
   let version = await findVersion(context, object, className, false)
   if ('reason' in version) {
-    if (object.status?.class?.name !== className) throw new InvalidSpecError(`spec.className: ${version.message}`)
+    if (object.status?.class?.name !== className)
+      throw new InvalidSpecError(`spec.className of VirtualCluster ${namespace}/${name}: ${version.message}`)
     version = object.status.class
   }
   return describe(getEffectiveSpec(object, version.defaults))

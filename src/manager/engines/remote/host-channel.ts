@@ -108,7 +108,9 @@ export class HostChannel {
     this.#closed = true
     for (const file of this.#backups.values())
       file.destroy(
-        new Error("the control plane's process has exited or stopped responding; try again when it has restarted"),
+        new Error(
+          "the control plane's process was stopped, has exited or does not respond; try again when it has restarted",
+        ),
       )
     for (const given of this.#serviceWrites.values()) given.end()
     this.#serviceWrites.clear()
