@@ -92,8 +92,9 @@ for (const paused of [false, true])
   test(`restoreBackup neither replaces nor deletes a ${paused ? 'paused' : 'running'} copy that another restore has filled`, async () => {
     await using cleanup = new AsyncDisposableStack()
     const { host, restore, beforeTransfer } = await startCluster(cleanup)
-    beforeTransfer(() => restore({ as: 'blue' }))
-    await assert.rejects(restore({ as: 'blue', changeSpec: (spec) => ({ ...spec, paused }) }), /already/)
+    const copy = () => restore({ as: 'blue', changeSpec: (spec) => ({ ...spec, paused }) })
+    beforeTransfer(copy)
+    await assert.rejects(copy(), /already (exists in|has data)/)
     assert.equal((await host.get('blue')).metadata.deletionTimestamp, undefined)
   })
 
@@ -152,4 +153,30 @@ test('openOutput without overwrite keeps a file that a concurrent backup has wri
   await first.commit()
   await assert.rejects(second.commit(), /already exists/)
   assert.equal(readFileSync(file, 'utf8'), 'first')
+})
+
+test('restoreBackup completes an unfinished copy only if it requests the same spec', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { restore, beforeTransfer } = await startCluster(cleanup)
+  const trusted = { as: 'blue', changeSpec: (spec) => ({ ...spec, isolation: { profile: 'trusted' } }) }
+  await new Promise((resolve, reject) => {
+    beforeTransfer(() => new Promise(resolve))
+    restore(trusted).catch(reject)
+  })
+  await assert.rejects(restore({ as: 'blue' }), /unfinished copy with another spec/)
+  assert.equal((await restore(trusted)).status.phase, 'Running')
+})
+
+test('restoreBackup waits for the deletion of the cluster of a failed attempt', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, user, restore, beforeTransfer } = await startCluster(cleanup)
+  const setFinalizers = (finalizers) =>
+    host.client.patch(resources.virtualclusters, 'blue', { type: 'merge', body: { metadata: { finalizers } } }, at)
+  beforeTransfer(async () => {
+    await setFinalizers(['example.com/slow'])
+    throw new Error('the manager has crashed')
+  })
+  await assert.rejects(restore({ as: 'blue' }), /crashed/)
+  user.notify = (line) => line.startsWith('waiting for the deletion') && setFinalizers(null).catch(() => {})
+  assert.equal((await restore({ as: 'blue' })).status.phase, 'Running')
 })

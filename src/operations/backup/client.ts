@@ -125,7 +125,7 @@ export async function connectToBackupServer(
 }
 
 export const isBrokenConnection = (error: unknown): boolean =>
-  ['ECONNRESET', 'EPIPE'].includes((error as NodeJS.ErrnoException).code ?? '')
+  ['ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes((error as NodeJS.ErrnoException).code ?? '')
 
 /** Delays an upload error, because a response that explains the broken connection may still arrive. */
 async function rejectAfterDelay(error: unknown): Promise<never> {

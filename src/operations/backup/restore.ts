@@ -4,10 +4,7 @@ import { ignoreReasons } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { compressBackup, readBackup } from '../../cluster/backup/file.ts'
 import { BackupError, formatTrailer, formatHeader, formatItem, type BackupHeader } from '../../cluster/backup/format.ts'
-import { isReason } from '../../machinery/status.ts'
-import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.ts'
-import { selectFields } from '../../manager/api/fields.ts'
-import { ACCEPT_VERSION_ANNOTATION, getDataVersion } from '../../manager/api/kubernetes.ts'
+import { ACCEPT_VERSION_ANNOTATION } from '../../manager/api/kubernetes.ts'
 import { findUnappliedVersion, hasVersionFailed } from '../../manager/api/readiness.ts'
 import {
   RESTORING_ANNOTATION,
@@ -15,22 +12,17 @@ import {
   TRANSFER_ANNOTATION,
   type VirtualCluster,
 } from '../../manager/api/virtual-cluster.ts'
-import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { printAuditWarning } from '../audit-notes.ts'
 import { printExpiryNotice } from '../expiry.ts'
-import { recreateOnHost } from '../new-cluster.ts'
 import { formatCount } from '../plural.ts'
-import { undoCreation } from '../undo-creation.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
-import { connectToBackupServer, cancelTransfer, createTicket, isBrokenConnection, type Ticket } from './client.ts'
+import { connectToBackupServer, createTicket, isBrokenConnection, type Ticket } from './client.ts'
 import { printInitNotes } from './init-notes.ts'
 import { selectEachAt } from './point-in-time.ts'
 import { readSummaries, type Summary } from './summary.ts'
-import { isServingPreviousSpec, readIncident } from '../../manager/api/lifecycle.ts'
-import { hasAdoptedState } from '../orphans.ts'
-
-const NEVER_REPLACES_HINT =
-  'A copy never replaces a virtual cluster. Choose another name, or delete the existing one first.'
+import { prepareTarget, requireNoData, type Target } from './target.ts'
+import { isServingPreviousSpec } from '../../manager/api/lifecycle.ts'
 
 /** What a user must know about a command that ends at each stage. */
 const OUTCOMES = {
@@ -138,7 +130,15 @@ export async function restoreBackup(
   notice.adopt(host.notifyOnInterrupt?.(describeOutcome), (cancel) => cancel?.())
   let target: Target | undefined
   try {
-    target = await prepare(host, { name, namespace, copy, head, own, changeSpec: settings.changeSpec, timeoutSeconds })
+    target = await prepareTarget(host, {
+      name,
+      namespace,
+      copy,
+      head,
+      own,
+      changeSpec: settings.changeSpec,
+      timeoutSeconds,
+    })
     await using server = await connectToBackupServer(host, target.object, own, timeoutSeconds).catch(
       async (error: unknown) => {
         // A cluster that has got other data starts, and its new kubeconfig Secret can invalidate the endpoint.
@@ -153,7 +153,7 @@ export async function restoreBackup(
     await server.put(bytes, newVolumes)
     stage = 'uploaded'
   } catch (error) {
-    await target?.undo().catch(() => undefined)
+    if (await target?.undo().catch(() => false)) stage = 'requesting'
     reportOutcome(error)
     if (oversizedKeys.length > skipped.size)
       host.notify('note: "tenantry restore --skip-oversized" leaves out the objects that are too large')
@@ -163,7 +163,8 @@ export async function restoreBackup(
           ? 'note: "tenantry restore --set KEY=VALUE" changes the saved spec, as in --set isolation.quota.pods=50'
           : `note: the backup must fit the current spec of virtual cluster "${name}"; change it with "${host.again(`create ${name} --upgrade`)} --set …"`,
       )
-    throw toCliError(error, `cannot restore virtual cluster "${name}"`)
+    const cause = isBrokenConnection(error) ? ': the connection to the manager failed' : ''
+    throw toCliError(error, `cannot restore virtual cluster "${name}"${cause}`)
   }
   const now = await waitUntilRestored(host, target.object, own, timeoutSeconds).catch((error: unknown) => {
     reportOutcome(error)
@@ -192,106 +193,6 @@ export async function restoreBackup(
       `note: claims whose volumes are missing on this host are Lost; restore with ${settings.newVolumesOption ?? '--new-volumes'} to provision empty volumes for them`,
     )
   return now
-}
-
-/** The manager has chosen the state by the time that it announces its endpoint. @throws CliError */
-async function requireNoData(host: Host, namespace: string, name: string): Promise<void> {
-  const object = await getVirtualCluster(host, namespace, name)
-  if (hasAdoptedState(object))
-    throw new CliError(
-      `virtual cluster "${name}" continues with the data of an earlier one of this name, whose VirtualCluster was lost`,
-      exitCodes.failed,
-      NEVER_REPLACES_HINT,
-    )
-  if (object.status?.endpoint !== undefined) throw createExistsError(object)
-}
-
-const createExistsError = ({ metadata: { name, namespace } }: VirtualCluster): CliError =>
-  new CliError(
-    `virtual cluster "${name!}" already exists in namespace "${namespace!}"`,
-    exitCodes.failed,
-    NEVER_REPLACES_HINT,
-  )
-
-/** Whether another restore has requested to fill the cluster, or the manager has accepted any backup for it. */
-function isClaimed(object: VirtualCluster, own: Ticket): boolean {
-  const request = object.metadata.annotations?.[TRANSFER_ANNOTATION] ?? ''
-  const hasData = (getDataVersion(object) ?? object.status?.endpoint) !== undefined
-  return hasData || (request.startsWith('restore:') && !request.endsWith(own.hash))
-}
-
-interface Target {
-  readonly object: VirtualCluster
-  /** Whether this command created the object. */
-  readonly created: boolean
-  /** Reverts the preparation after a failed restore. */
-  undo(): Promise<unknown>
-}
-
-interface RestoreRequest extends Pick<RestoreSettings, 'changeSpec'> {
-  readonly name: string
-  readonly namespace: string
-  readonly copy: boolean
-  readonly head: BackupHeader
-  readonly own: Ticket
-  readonly timeoutSeconds: number
-}
-
-/** Returns the VirtualCluster to restore into. A missing one is created, annotated to wait for its data. */
-async function prepare(host: Host, request: RestoreRequest): Promise<Target> {
-  const { name, namespace, copy, own } = request
-  const where = { namespace }
-  const find = () => host.client.get<VirtualCluster>(resources.virtualclusters, name, where)
-  const existing = await find().catch((error: unknown) => {
-    if (!isReason(error, 'NotFound') || isUnserved(error)) throw error
-  })
-  if (existing === undefined) {
-    await recreateOnHost(host, buildVirtualCluster(request), request.timeoutSeconds)
-    const object = await find()
-    return {
-      object,
-      created: true,
-      undo: async () =>
-        (await undoCreation(host, object, (now) => isClaimed(now, own))) || cancelTransfer(host, object, own),
-    }
-  }
-  // A copy may reuse only an object that an earlier attempt left waiting for its data.
-  const isRequested = existing.metadata.annotations?.[TRANSFER_ANNOTATION]?.startsWith('restore:') === true
-  const isWaiting = isRequested || readIncident(existing.status) === 'Restoring'
-  if (copy && (!isWaiting || existing.status?.endpoint !== undefined)) throw createExistsError(existing)
-  if (request.changeSpec !== undefined)
-    throw new CliError(
-      `--set does not change virtual cluster "${name}", which already exists`,
-      exitCodes.failed,
-      `Change it with "${host.again(`create ${name} --upgrade`)} --set …", and restore without --set.`,
-    )
-  return { object: existing, created: false, undo: () => cancelTransfer(host, existing, own) }
-}
-
-/** A copy drops the labels and annotations, so that tools of the original ignore it. */
-function buildVirtualCluster({
-  name,
-  namespace,
-  copy,
-  head,
-  own,
-  changeSpec = (saved) => saved,
-}: RestoreRequest): VirtualCluster {
-  const { labels, annotations } = head.virtualCluster
-  const source = { metadata: { annotations }, spec: head.virtualCluster.spec } as VirtualCluster
-  // The backup replaces the source of a fork.
-  const { from: _from, ...spec } = selectOwnSpec(source)
-  return markOwnFields({
-    apiVersion: 'tenantry.dev/v1alpha1',
-    kind: 'VirtualCluster',
-    metadata: {
-      name,
-      namespace,
-      ...(!copy && labels && { labels }),
-      annotations: { ...(!copy && annotations), ...own.annotations },
-    },
-    spec: changeSpec(copy ? selectFields(spec, 'restoreAsCopy', true) : spec) as VirtualCluster['spec'],
-  })
 }
 
 /** Yields the lines of the backup at one position in a file. */
