@@ -1,5 +1,5 @@
 /** What bench/figures.json holds, and which of its figures the page may publish. */
-import { getCostRatio, isComparison, passesControl, type Comparison, type Figure } from '../figure.ts'
+import { getCostRatio, getMedian, isComparison, passesControl, type Comparison, type Figure } from '../figure.ts'
 import { MIN_ROUNDS } from '../rounds.ts'
 
 /** How far the ratios of two runs may differ, as a share of the smaller one. */
@@ -52,10 +52,11 @@ export function joinRuns({ runs }: SectionRecord): { published: Figure[]; withhe
   return { published, withheld }
 }
 
-/** Whether every run has missed the goal of a figure. That verdict holds even if the runs disagree on the ratio. */
-export function isAlwaysMissed({ runs }: SectionRecord, name: string): boolean {
-  const isMissed = (one: Figure): boolean => isComparison(one) && getCostRatio(one) > (one.goal ?? Infinity)
-  return runs.every((run) => run.some((one) => one.name === name && isMissed(one)))
+/** Counts the runs that have missed the goal of a figure. The median of all rounds can hide such a run. */
+export function countMisses({ runs }: SectionRecord, name: string): number {
+  const isMissed = (one: Figure): boolean =>
+    (isComparison(one) ? getCostRatio(one) : getMedian(one.values)) > (one.goal ?? Infinity)
+  return runs.filter((run) => run.some((one) => one.name === name && isMissed(one))).length
 }
 
 function isReproduced(runs: readonly Comparison[]): boolean {

@@ -1,11 +1,13 @@
 /** Renders docs/reference/benchmarks.md from the recorded figures. */
 import { getCostRatio, getCostRatios, getMedian, isComparison, type Comparison, type Figure } from '../figure.ts'
 import { format } from '../report.ts'
-import { isAlwaysMissed, isComplete, joinRuns, TOLERANCE, type Records, type SectionRecord } from './record.ts'
+import { countMisses, isComplete, joinRuns, TOLERANCE, type Records, type SectionRecord } from './record.ts'
 import { formatCommand, SECTIONS, type Section } from './sections.ts'
 import { renderSizing } from './sizing.ts'
 
 const TOLERANCE_TEXT = `${TOLERANCE * 100} %`
+/** By the number of the two runs that have missed the goal. */
+const WITHHELD_VERDICTS = ['', ' (goal missed in one)', ' (**goal missed** in both)']
 
 export function renderPage(records: Records): string {
   const complete = Object.values(records).filter(isComplete)
@@ -29,11 +31,11 @@ function renderSection(section: Section, record: SectionRecord | undefined, name
   if (record === undefined || !isComplete(record))
     return `## ${title}\n\n${commands}. ${method}\n\nThis section has no confirmed figures.\n`
   const { published, withheld } = joinRuns(record)
-  const names = withheld.map((name) => `"${name}"${isAlwaysMissed(record, name) ? ' (**goal missed** in both)' : ''}`)
+  const names = withheld.map((name) => `"${name}"${WITHHELD_VERDICTS[countMisses(record, name)]!}`)
   const comparisons = published.filter(isComparison)
   return [
     `## ${title}\n\n${commands} on commit ${record.commit}${namesMachine ? `, on ${record.machine}` : ''}. ${method}\n`,
-    ...(published.length > 0 ? [renderTable(section, published)] : []),
+    ...(published.length > 0 ? [renderTable(section, record, published)] : []),
     ...(withheld.length > 0
       ? [`Not published, because the runs differ by more than ${TOLERANCE_TEXT}: ${names.join(', ')}.\n`]
       : []),
@@ -41,13 +43,17 @@ function renderSection(section: Section, record: SectionRecord | undefined, name
   ].join('\n')
 }
 
-function renderTable({ reference = 'Reference' }: Section, figures: readonly Figure[]): string {
+function renderTable({ reference = 'Reference' }: Section, record: SectionRecord, figures: readonly Figure[]): string {
   const hasGoals = figures.some(({ goal }) => goal !== undefined)
   const columns = figures.some(isComparison) ? ['Tenantry', reference, 'Ratio', 'Range'] : ['Result']
   const titles = [...columns, ...(hasGoals ? ['Goal'] : [])]
   const rows = figures.map((figure) => {
     const cells = formatCells(figure)
-    return [figure.name, ...columns.map((_, column) => cells[column] ?? ''), ...(hasGoals ? [formatGoal(figure)] : [])]
+    return [
+      figure.name,
+      ...columns.map((_, column) => cells[column] ?? ''),
+      ...(hasGoals ? [formatGoal(record, figure)] : []),
+    ]
   })
   const [header, ...body] = [['Measure', ...titles], ...rows].map((cells) => `| ${cells.join(' | ')} |\n`)
   return `${header!}|---|${'---:|'.repeat(titles.length)}\n${body.join('')}`
@@ -65,13 +71,12 @@ function formatCells(figure: Figure): string[] {
   ]
 }
 
-function formatGoal(figure: Figure): string {
-  const { goal, unit, values } = figure
+function formatGoal(record: SectionRecord, figure: Figure): string {
+  const { goal, unit, name } = figure
   if (goal === undefined) return ''
-  const [text, result] = isComparison(figure)
-    ? [goal.toFixed(2), getCostRatio(figure)]
-    : [`${format(goal)} ${unit}`, getMedian(values)]
-  return `${text}, ${result <= goal ? 'met' : 'missed'}`
+  const misses = countMisses(record, name)
+  const verdict = misses === 0 ? 'met' : misses === record.runs.length ? 'missed' : 'missed in one run'
+  return `${isComparison(figure) ? goal.toFixed(2) : `${format(goal)} ${unit}`}, ${verdict}`
 }
 
 /** Plots the ratios as bars, with a line at 1. */

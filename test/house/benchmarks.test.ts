@@ -67,13 +67,24 @@ test('renderPage gives the median, the range and the verdict of a ratio, and no 
   ]
   const page = renderPage({ ...JSON.parse(read('bench/figures.json')), DNS: createRecord(createRun(1), createRun(2)) })
   assert.ok(page.includes('| a | 30 ms | 100 ms | 0.30 | 0.20 to 0.50 | 0.25, missed |\n\nNot published'))
-  assert.match(page, /differ by more than 15 %: "b", "c" \(\*\*goal missed/)
+  assert.match(page, /differ by more than 15 %: "b" \(goal missed in one\), "c" \(\*\*goal missed/)
 })
 
 test('renderPage gives the verdict of a figure without a reference', () => {
-  const run = [90, 135].map((value) => ({ name: 'a', unit: 'ms', values: [value], goal: 100 }))
+  const run = Object.entries({ a: 90, b: 135 }).map(([name, value]) => ({
+    name,
+    unit: 'ms',
+    values: [value],
+    goal: 100,
+  }))
   const page = renderPage({ ...JSON.parse(read('bench/figures.json')), DNS: createRecord(run) })
-  assert.ok(page.includes('| a | 90 ms | 100 ms, met |\n| a | 135 ms | 100 ms, missed |\n'))
+  assert.ok(page.includes('| a | 90 ms | 100 ms, met |\n| b | 135 ms | 100 ms, missed |\n'))
+})
+
+test('renderPage does not call a goal met that one of the runs has missed', () => {
+  const runs = [80, 110].map((value) => [{ name: 'a', unit: 'ms', values: [value], goal: 100 }])
+  const page = renderPage({ ...JSON.parse(read('bench/figures.json')), DNS: createRecord(...runs) })
+  assert.ok(page.includes('| a | 95 ms | 100 ms, missed in one run |'))
 })
 
 test('renderPage names the machine of a section if the sections ran on different machines', () => {
