@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
+import { ConnectionError } from '../../src/client/errors.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
@@ -29,21 +30,30 @@ async function startCluster(cleanup: AsyncDisposableStack) {
   const file = host.path('red.backup')
   await saveBackup(user, await host.get('red'), cleanup.use(createWriteStream(file)), 60)
   const [backup] = await selectBackups(file, file, [])
+  const restore = (settings = {}) => restoreBackup(user, backup, { timeoutSeconds: 60, ...settings })
+  /** Runs once, when a client has its endpoint and reads the kubeconfig Secret. */
+  function beforeTransfer(work) {
+    const get = client.get.bind(client)
+    client.get = async (resource, ...rest) => {
+      if (resource !== resources.secrets) return get(resource, ...rest)
+      client.get = get
+      await work()
+      return get(resource, ...rest)
+    }
+  }
   return {
     host,
     patch,
     user,
-    restore: (settings = {}) => restoreBackup(user, backup, { timeoutSeconds: 60, ...settings }),
-    /** Runs once, when a client has its endpoint and reads the kubeconfig Secret. */
-    beforeTransfer(work) {
-      const get = client.get.bind(client)
-      client.get = async (resource, ...rest) => {
-        if (resource !== resources.secrets) return get(resource, ...rest)
-        client.get = get
-        await work()
-        return get(resource, ...rest)
-      }
-    },
+    restore,
+    beforeTransfer,
+    /** Resolves when the restore has its endpoint. It never uploads. */
+    interruptRestore: (settings) =>
+      new Promise((resolve, reject) => {
+        beforeTransfer(() => new Promise(resolve))
+        restore(settings).catch(reject)
+      }),
+    stopManager: () => running[Symbol.asyncDispose](),
     annotate: (key, value) => patch({ metadata: { annotations: { [`tenantry.dev/${key}`]: value } } }),
     readMark: async () => (await host.get('red')).metadata.annotations['tenantry.dev/restoring'],
     getPlane: () => eventually('red is served', () => running.manager.controlPlane(metadata.uid)),
@@ -157,12 +167,9 @@ test('openOutput without overwrite keeps a file that a concurrent backup has wri
 
 test('restoreBackup completes an unfinished copy only if it requests the same spec', async () => {
   await using cleanup = new AsyncDisposableStack()
-  const { restore, beforeTransfer } = await startCluster(cleanup)
+  const { restore, interruptRestore } = await startCluster(cleanup)
   const trusted = { as: 'blue', changeSpec: (spec) => ({ ...spec, isolation: { profile: 'trusted' } }) }
-  await new Promise((resolve, reject) => {
-    beforeTransfer(() => new Promise(resolve))
-    restore(trusted).catch(reject)
-  })
+  await interruptRestore(trusted)
   await assert.rejects(restore({ as: 'blue' }), /unfinished copy with another spec/)
   assert.equal((await restore(trusted)).status.phase, 'Running')
 })
@@ -179,4 +186,45 @@ test('restoreBackup waits for the deletion of the cluster of a failed attempt', 
   await assert.rejects(restore({ as: 'blue' }), /crashed/)
   user.notify = (line) => line.startsWith('waiting for the deletion') && setFinalizers(null).catch(() => {})
   assert.equal((await restore({ as: 'blue' })).status.phase, 'Running')
+})
+
+test('restoreBackup completes an unfinished copy whose spec has another order of fields', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { restore, interruptRestore } = await startCluster(cleanup)
+  await interruptRestore({ as: 'blue', changeSpec: () => ({ engine: 'packed', paused: false }) })
+  const copy = await restore({ as: 'blue', changeSpec: () => ({ paused: false, engine: 'packed' }) })
+  assert.equal(copy.status.phase, 'Running')
+})
+
+test('restoreBackup warns that the original name keeps the spec of an unfinished restore', async (t) => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, user, restore, interruptRestore } = await startCluster(cleanup)
+  await host.client.delete(resources.virtualclusters, 'red', at)
+  await eventually('red is gone', async () => (await host.client.list(resources.virtualclusters)).items.length === 0)
+  await interruptRestore({ changeSpec: (spec) => ({ ...spec, isolation: { profile: 'trusted' } }) })
+  const notify = t.mock.method(user, 'notify')
+  await restore()
+  assert.match(notify.mock.calls[0].arguments[0], /warning: .* keeps the spec of an unfinished restore/)
+})
+
+test('saveBackup does not blame the manager for a host that refuses connections', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, user, beforeTransfer } = await startCluster(cleanup)
+  beforeTransfer(() => Promise.reject(new ConnectionError('the host', { code: 'ECONNREFUSED' })))
+  await assert.rejects(saveBackup(user, await host.get('red'), new PassThrough(), 60), ConnectionError)
+})
+
+test('restoreBackup reports that a copy is paused', async (t) => {
+  await using cleanup = new AsyncDisposableStack()
+  const { user, restore } = await startCluster(cleanup)
+  const notify = t.mock.method(user, 'notify')
+  await restore({ as: 'blue', changeSpec: (spec) => ({ ...spec, paused: true }) })
+  assert.match(notify.mock.calls.map((call) => call.arguments[0]).join('\n'), /"blue" is paused and is a copy of "red"/)
+})
+
+test('saveBackup explains a manager that has stopped after announcing its endpoint', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, user, beforeTransfer, stopManager } = await startCluster(cleanup)
+  beforeTransfer(stopManager)
+  await assert.rejects(saveBackup(user, await host.get('red'), new PassThrough(), 60), /before the backup was complete/)
 })

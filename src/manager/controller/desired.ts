@@ -15,7 +15,8 @@ import type { ClassProblem, ResolvedSettings, Subject } from '../runtime/context
 import { ConfigReferenceError } from '../runtime/settings/config-references.ts'
 import { resolveSettings } from '../runtime/settings/resolve.ts'
 import type { ValidSpec } from '../state/valid-specs.ts'
-import { describeClass, digestJson, digestSpec, isNew, type ClassReport } from './classes/choice.ts'
+import { digestJson } from '../../machinery/json-digest.ts'
+import { describeClass, digestSpec, isNew, type ClassReport } from './classes/choice.ts'
 import type { ControllerContext } from './context.ts'
 
 /** Many clusters may refer to one large object, and the memory budget counts that only once. */

@@ -104,7 +104,7 @@ export async function connectToBackupServer(
     async get() {
       const outgoing = request({ ...at, method: 'GET' }).end()
       const message = `timed out after ${seconds} s waiting for the data of virtual cluster "${name}"`
-      const hint = `Raise --timeout, or see "${host.again(`status ${name}`)}".`
+      const hint = `Raise the timeout, or see "${host.again(`status ${name}`)}".`
       const expire = (): void => void outgoing.destroy(new CliError(message, exitCodes.timeout, hint))
       using _timer = setTimeout(expire, getRemainingMs(startedAt, seconds))
       return await checkResponse(await awaitResponse(outgoing))

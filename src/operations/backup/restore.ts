@@ -171,9 +171,9 @@ export async function restoreBackup(
     throw error
   })
   notice.dispose()
-  const state = now.status?.phase === 'Paused' ? 'is paused and was restored to its state' : 'was restored to its state'
+  const state = now.status?.phase === 'Paused' ? 'is paused and ' : ''
   host.notify(
-    `virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${formatCount(objects - skipped.union(new Set(strayKeys)).size, 'object')}`,
+    `virtual cluster "${name}" ${state}${copy ? `is a copy of "${from.name}"` : 'was restored to its state'} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${formatCount(objects - skipped.union(new Set(strayKeys)).size, 'object')}`,
   )
   for (const key of strayKeys)
     host.notify(

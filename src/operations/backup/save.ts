@@ -1,12 +1,13 @@
 /** Writes the backups of virtual clusters to a stream. */
 import { PassThrough, type Writable } from 'node:stream'
 import { formatDocsLink } from '../../build/links.ts'
+import { ConnectionError } from '../../client/errors.ts'
 import { listUnappliedPaths } from '../../manager/api/spec-in-force.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { formatCount } from '../plural.ts'
 import type { Host } from '../virtual-clusters.ts'
-import { connectToBackupServer, cancelTransfer, createTicket } from './client.ts'
+import { connectToBackupServer, cancelTransfer, createTicket, isBrokenConnection } from './client.ts'
 import { FitCheck } from './fit.ts'
 import { writeChunk } from './output-file.ts'
 import { readSummaries, type Summary } from './summary.ts'
@@ -56,8 +57,9 @@ export async function saveBackup(
         `warning: ${key} exceeds the limit on the size or nesting of an object; only "tenantry restore --skip-oversized" restores this backup, without that object`,
       )
   } catch (error) {
-    // EPIPE would come from the output.
-    if ((error as NodeJS.ErrnoException).code !== 'ECONNRESET') throw error
+    // EPIPE comes from the output, and a ConnectionError from the host.
+    const hasOtherSource = (error as NodeJS.ErrnoException).code === 'EPIPE' || error instanceof ConnectionError
+    if (hasOtherSource || !isBrokenConnection(error)) throw error
     throw new CliError(
       'the connection to the manager ended before the backup was complete',
       exitCodes.failed,

@@ -1,6 +1,7 @@
 /** Finds or creates the VirtualCluster that receives a backup. */
 import { resources } from '../../client/resources.ts'
 import type { BackupHeader } from '../../cluster/backup/format.ts'
+import { digestJson } from '../../machinery/json-digest.ts'
 import { isReason } from '../../machinery/status.ts'
 import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.ts'
 import { selectFields } from '../../manager/api/fields.ts'
@@ -101,9 +102,12 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
     existing.status?.endpoint === undefined && (isRequested || readIncident(existing.status) === 'Restoring')
   if (copy && !isWaiting) throw createExistsError(existing)
   const specHash = existing.metadata.annotations?.[SPEC_HASH_ANNOTATION]
-  const isRetry = isWaiting && specHash === wanted.metadata.annotations![SPEC_HASH_ANNOTATION]
+  // The hash of earlier releases depends on the order of keys.
+  const ownHashes = [digestJson(wanted.spec), sha256Hex(JSON.stringify(wanted.spec))]
+  const isRetry = isWaiting && ownHashes.includes(specHash ?? '')
   // The other spec may have weaker isolation. Earlier releases recorded no hash.
-  if (copy && specHash !== undefined && !isRetry)
+  const hasOtherSpec = isWaiting && specHash !== undefined && !isRetry
+  if (copy && hasOtherSpec)
     throw new CliError(
       `virtual cluster "${name}" already exists as an unfinished copy with another spec`,
       exitCodes.failed,
@@ -114,6 +118,10 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
       `--set does not change virtual cluster "${name}", which already exists`,
       exitCodes.failed,
       `Change it with "${host.again(`create ${name} --upgrade`)} --set …", and restore without --set.`,
+    )
+  if (hasOtherSpec)
+    host.notify(
+      `warning: virtual cluster "${name}" keeps the spec of an unfinished restore, which differs from that of this backup; check it with "${host.again(`status ${namespace}/${name}`)}"`,
     )
   return { object: existing, created: false, undo: () => cancel(existing) }
 }
@@ -142,7 +150,7 @@ function buildVirtualCluster({
       annotations: {
         ...(!copy && annotations),
         ...own.annotations,
-        [SPEC_HASH_ANNOTATION]: sha256Hex(JSON.stringify(spec)),
+        [SPEC_HASH_ANNOTATION]: digestJson(spec),
       },
     },
     spec,

@@ -4,8 +4,7 @@
  * `status.class` holds the version of the class that is in force. A cluster keeps that version, also across restarts of
  * the manager, until it has run with a newer one.
  */
-import { createHash } from 'node:crypto'
-import { isObject } from '../../../machinery/json-value.ts'
+import { digestJson } from '../../../machinery/json-digest.ts'
 import { collectClassDefaults } from '../../api/class.ts'
 import {
   getEffectiveSpec,
@@ -144,13 +143,6 @@ export function isNew({ transfers }: ControllerContext, object: VirtualCluster, 
   )
   const hasNotStarted = phase === 'Pending' || phase === 'Failed' || (phase === 'Waiting' && isQuarantined === true)
   return state === 'new' && hasNotStarted && !transfers.isRestoreRequested(object)
-}
-
-/** Does not depend on the order of keys. */
-export function digestJson(json: object): string {
-  const sortKeys = (_: string, value: unknown): unknown =>
-    isObject(value) ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1))) : value
-  return createHash('sha256').update(JSON.stringify(json, sortKeys)).digest('hex')
 }
 
 export const digestSpec = ({ spec }: VirtualCluster): string => digestJson(selectClassBoundFields(spec))
