@@ -24,7 +24,7 @@ export interface StartupContext {
 export async function enqueueExisting(
   queue: ReconcileQueue,
   services: ControlPlaneServices,
-  owners: readonly Owner[],
+  owners: Iterable<Owner>,
 ): Promise<void> {
   const idle: Owner[] = []
   // A cluster has a DNS Service once it has had a pod, so these are the ones in use.

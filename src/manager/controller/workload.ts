@@ -1,6 +1,5 @@
 /** Starts and stops the virtual clusters of a manager's shards. */
-import { setImmediate as yieldToOthers } from 'node:timers/promises'
-import { forEachInBatches } from '../../client/batches.ts'
+import { forEachInBatches, waitForPoll } from '../../client/batches.ts'
 import type { Informer } from '../../client/contract.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
@@ -60,9 +59,11 @@ export class ShardWorkload implements Workload {
     if (shards.includes(FIRST_SHARD)) {
       this.#options.startSingletons()
       // That has read all virtual clusters.
-      await yieldToOthers()
+      await waitForPoll()
     }
-    const queued = enqueueExisting(queue, services, shards.flatMap((shard) => this.listClusters(shard)).map(parseOwner))
+    // The iterator reads each shard in the tick that queues its clusters.
+    const owners = shards.values().flatMap((shard) => this.listClusters(shard).map(parseOwner))
+    const queued = enqueueExisting(queue, services, owners)
     await Promise.all([queued, this.#options.resume((cluster) => shards.includes(getShard(cluster)))])
   }
 
