@@ -95,7 +95,10 @@ export class Installation implements AsyncDisposable {
     const spec = { className: CLASS_NAME }
     await forEach(this.#names, (name) => this.#host.create(resources.virtualclusters, { metadata: { name }, spec }, at))
     await this.#waitForAll('all clusters run', ({ status }) => status?.phase === 'Running')
-    await forEach(this.#namesWithPods, (name) => this.#use(name, (tenant) => deploy(tenant, PODS_PER_CLUSTER)))
+    await forEach(this.#namesWithPods, async (name) => {
+      const tenant = await this.#createClient(name)
+      await useOnce(tenant, () => deploy(tenant, PODS_PER_CLUSTER))
+    })
     const count = this.#namesWithPods.length * PODS_PER_CLUSTER
     await eventually('all pods run', () => this.#listRunningPods().length === count, TIMEOUT_MS)
   }
@@ -114,11 +117,11 @@ export class Installation implements AsyncDisposable {
     const countStarted = async () => (await this.#scrape()).match(/^tenantry_store_limit_bytes\{/gm)?.length ?? 0
     do await this.#waitUntilIdle()
     while ((await countStarted()) < this.#names.length)
-    await forEach(this.#namesWithPods, (name) =>
-      this.#use(name, async (tenant) =>
-        assert.equal((await tenant.list(resources.pods)).items.length, PODS_PER_CLUSTER),
-      ),
-    )
+    // All clients return at once.
+    const tenants: HttpsClient[] = []
+    await forEach(this.#namesWithPods, async (name) => tenants.push(await this.#createClient(name)))
+    const lists = await Promise.all(tenants.map((tenant) => useOnce(tenant, () => tenant.list(resources.pods))))
+    for (const { items } of lists) assert.equal(items.length, PODS_PER_CLUSTER)
     assert.deepEqual(this.#listRunningPods(), pods)
   }
 
@@ -145,18 +148,13 @@ export class Installation implements AsyncDisposable {
     this.#manager = await this.#run(`manager ${files} ${addresses} --memory-limit ${MEMORY_LIMIT_GIB}Gi`)
   }
 
-  async #use(name: string, work: (tenant: HttpsClient) => Promise<void>): Promise<void> {
+  async #createClient(name: string): Promise<HttpsClient> {
     const { data } = await this.#host.get(resources.secrets, `${name}-kubeconfig`, at)
     const connection = parseKubeconfig(Buffer.from(data.kubeconfig as string, 'base64').toString())
     // The kubeconfig names the host Service, which only pods can reach.
     const { ports } = await this.#host.get(resources.endpointslices, `${name}-ipv4`, at)
     const tlsServerName = new URL(connection.server).hostname
-    const tenant = new HttpsClient({ ...connection, server: `https://127.0.0.1:${ports[0].port}`, tlsServerName })
-    try {
-      await work(tenant)
-    } finally {
-      await tenant.close()
-    }
+    return new HttpsClient({ ...connection, server: `https://127.0.0.1:${ports[0].port}`, tlsServerName })
   }
 
   async #scrape(): Promise<string> {
@@ -180,6 +178,14 @@ export class Installation implements AsyncDisposable {
 }
 
 const buildClassSpec = (pods: number): object => ({ defaults: { isolation: { quota: { pods } } } })
+
+async function useOnce<T>(client: HttpsClient, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work()
+  } finally {
+    await client.close()
+  }
+}
 
 async function forEach(names: readonly string[], work: (name: string) => Promise<unknown>): Promise<void> {
   const requests = new Semaphore(CONCURRENT_REQUESTS)

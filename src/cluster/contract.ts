@@ -165,6 +165,8 @@ export interface ApiProxy {
 
 /** The connections of a cluster behind a proxy. */
 export interface ProxiedConnections {
+  /** Whether `accept` would create a TLS context in this process. @default false */
+  readonly needsTlsContext?: boolean
   /** @param clientAddress for a connection that another proxy has forwarded */
   accept(socket: Socket, clientAddress?: string): void
   /** Lets running requests finish and serves no later ones. Clients send those on new connections. */

@@ -26,6 +26,10 @@ export class ProxiedListener implements ProxiedConnections {
     return this.#isDrained
   }
 
+  get needsTlsContext(): boolean {
+    return this.#listener.needsTlsContext
+  }
+
   accept(socket: Socket, clientAddress?: string): void {
     this.#listener.adopt(socket, clientAddress)
   }

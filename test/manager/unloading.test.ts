@@ -165,6 +165,15 @@ suite('unloading', () => {
     assert.equal(await findService(), undefined)
   })
 
+  test('a started control plane reports that it needs a TLS context until a client connects', async () => {
+    await create('secure')
+    const { connections } = await getPlane('secure')
+    assert.equal(connections.needsTlsContext, true)
+    await send(await readConnection(host, 'secure'), MAPS)
+    assert.equal(connections.needsTlsContext, false)
+    await host.client.delete(resources.virtualclusters, 'secure', at)
+  })
+
   test('a changed quota does not start an unused cluster, and an unloaded one reports its excess', async () => {
     const isolation = (services: number) => ({ isolation: { quota: { services } } })
     const tenant = await create('lowered', isolation(5))

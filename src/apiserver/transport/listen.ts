@@ -68,6 +68,8 @@ export interface Listener {
   readonly port: number
   /** Open client connections. */
   readonly connections: number
+  /** Whether the next connection has to create the TLS context. */
+  readonly needsTlsContext: boolean
   /**
    * Serves a connection that was accepted elsewhere, and of which no byte has been read.
    * @param clientAddress for a forwarded connection
@@ -183,6 +185,10 @@ class ClusterListener implements Listener, ConnectionContext {
 
   get connections(): number {
     return this.#sockets.size
+  }
+
+  get needsTlsContext(): boolean {
+    return this.#tls === undefined
   }
 
   setCredentials(credentials: Credentials): void {

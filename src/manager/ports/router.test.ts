@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { createServer } from 'node:net'
+import { connect, createServer, Socket } from 'node:net'
 import { test } from 'node:test'
 import { Router } from './router.ts'
 
@@ -21,3 +21,60 @@ test('Router logs a port of another program once, and counts it until it can lis
   assert.equal(await router.listen(port, 'teams/red'), true)
   assert.equal(router.blockedPorts, 0)
 })
+
+const BURST_SIZE = 10
+
+/** Returns the largest number of connections that control planes accept in one tick, if each exhausts the budget. */
+async function countAcceptsPerTick(t, { isForwarded, isDormant, needsTlsContext }) {
+  const address = '127.0.0.78'
+  const accepted = Promise.withResolvers()
+  let [total, inTick, most] = [0, 0, 0]
+  const accept = () => {
+    if (inTick++ === 0) setImmediate(() => (inTick = 0))
+    most = Math.max(most, inTick)
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
+    if (++total === BURST_SIZE) accepted.resolve()
+  }
+  let route = { to: 'wait' }
+  const waiting = new Set()
+  const router = new Router({
+    address,
+    route(cluster) {
+      if (!waiting.has(cluster) && waiting.add(cluster).size === BURST_SIZE) setImmediate(start)
+      return route
+    },
+  })
+  function start() {
+    route = { to: 'local', plane: { isDormant, connections: { needsTlsContext, accept } } }
+    router.wake()
+  }
+  t.after(() => (router.destroyConnections(), router.closePorts()))
+  router.open()
+  async function forward(cluster) {
+    while (!(await router.acceptForwarded(new Socket(), { cluster }, () => {})));
+  }
+  for (let i = 0, port = 1100; i < BURST_SIZE; i++) {
+    if (isForwarded) void forward(`teams/${i}`)
+    else {
+      while (!(await router.listen(++port, `teams/${i}`)));
+      connect(port, address).on('error', () => {})
+    }
+  }
+  await accepted.promise
+  return most
+}
+
+for (const isForwarded of [false, true]) {
+  const kind = isForwarded ? 'forwarded' : 'direct'
+  for (const { state, ...plane } of [
+    { state: 'are dormant', isDormant: true },
+    { state: 'have no TLS context', needsTlsContext: true },
+  ])
+    test(`Router spreads ${kind} connections over ticks if their clusters ${state}`, async (t) => {
+      assert.ok((await countAcceptsPerTick(t, { isForwarded, ...plane })) <= 2)
+    })
+
+  test(`Router delays no ${kind} connection to a cluster that is in use`, async (t) => {
+    assert.equal(await countAcceptsPerTick(t, { isForwarded }), BURST_SIZE)
+  })
+}

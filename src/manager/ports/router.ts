@@ -47,8 +47,8 @@ export interface RouterOptions {
 const MAX_WAIT_MS = 30_000
 /** A waiting connection checks its route at least this often. */
 const RETRY_INTERVAL_MS = 250
-/** The part of each event-loop tick in which connections may start control planes. */
-const TICK_BUDGET_MS = 10
+/** The part of each event-loop tick for first connections. Their handshakes and requests take several times as long. */
+const TICK_BUDGET_MS = 4
 const PEER_TIMEOUTS = { connectMs: 1000, responseMs: 3000 } as const
 /** The holder refuses before the sender's timeout, and the sender asks again. */
 const MAX_PEER_WAIT_MS = 2000
@@ -184,6 +184,11 @@ export class Router {
       const route = this.#options.route(incoming.cluster)
       if (route.to === 'peer' || route.to === 'nowhere') break
       if (route.to === 'local') {
+        const full = this.#waitIfFirst(route.plane)
+        if (full !== undefined) {
+          await full
+          continue
+        }
         accept()
         route.plane.connections.accept(socket, incoming.client)
         this.#incoming.set(socket, incoming)
@@ -232,8 +237,7 @@ export class Router {
       const route = this.#options.route(cluster)
       if (route.to === 'nowhere') break
       if (route.to === 'local') {
-        // A connection starts a dormant API server, and the clients of all clusters return at once after a restart.
-        const full = route.plane.isDormant === true ? this.#budget.waitIfExhausted() : undefined
+        const full = this.#waitIfFirst(route.plane)
         if (full === undefined) return this.#serveLocally(socket, route.plane)
         await full
         continue
@@ -248,6 +252,14 @@ export class Router {
       await this.#waitForChange()
     }
     socket.destroy()
+  }
+
+  /**
+   * The first connection of a cluster is expensive, and the clients of all clusters return at once after a restart or a move.
+   * Returns undefined if the control plane may accept a connection in this tick, and otherwise a promise for the next tick.
+   */
+  #waitIfFirst({ isDormant = false, connections }: RouteTarget): Promise<void> | undefined {
+    return isDormant || connections.needsTlsContext === true ? this.#budget.waitIfExhausted() : undefined
   }
 
   #serveLocally(socket: Socket, plane: RouteTarget): void {
