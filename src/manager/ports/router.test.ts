@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, Socket } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { PeerServer } from './peer-link.ts'
 import { Router } from './router.ts'
 
 test('Router logs a port of another program once, and counts it until it can listen there', async (t) => {
@@ -78,3 +80,30 @@ for (const isForwarded of [false, true]) {
     assert.equal(await countAcceptsPerTick(t, { isForwarded }), BURST_SIZE)
   })
 }
+
+for (const isEvicted of [false, true])
+  test(`Router ${isEvicted ? 'retries a connection that an evicted replica refuses' : 'ends a forwarded connection to a stopped cluster at once'}`, async (t) => {
+    const address = '127.0.0.79'
+    const routes = [
+      { to: 'nowhere', isEvicted },
+      {
+        to: 'local',
+        plane: { connections: { accept: (socket) => socket.once('data', () => socket.end('served')).resume() } },
+      },
+    ]
+    let attempts = 0
+    const holder = new Router({ route: () => routes[attempts - 1] })
+    const server = new PeerServer((request, socket, accept) => {
+      attempts++
+      return holder.acceptForwarded(socket, request, accept)
+    })
+    const peer = await server.listen(address, address)
+    const router = new Router({ address, route: () => ({ to: 'peer', peer }) })
+    t.after(() => (server.close(), router.closePorts()))
+    router.open()
+    let port = 1100
+    while (!(await router.listen(++port, 'teams/red')));
+    const client = connect(port, address)
+    client.write('hello')
+    assert.equal(await text(client), isEvicted ? 'served' : '')
+  })

@@ -27,8 +27,8 @@ export type Route =
   | { readonly to: 'peer'; readonly peer: PeerAddress }
   /** The cluster is starting or moving. */
   | { readonly to: 'wait' }
-  /** The cluster does not run. */
-  | { readonly to: 'nowhere' }
+  /** The cluster does not run. If this replica is evicted, another one may run it. */
+  | { readonly to: 'nowhere'; readonly isEvicted?: boolean }
 
 export interface RouterOptions {
   /** The id of this replica. */
@@ -182,7 +182,13 @@ export class Router {
     if (this.#options.route(incoming.cluster).to === 'peer') await this.#options.refresh()
     for (const deadline = performance.now() + MAX_PEER_WAIT_MS; !socket.destroyed && performance.now() < deadline;) {
       const route = this.#options.route(incoming.cluster)
-      if (route.to === 'peer' || route.to === 'nowhere') break
+      if (route.to === 'peer' || (route.to === 'nowhere' && route.isEvicted === true)) break
+      if (route.to === 'nowhere') {
+        // The sender would retry a refusal until its deadline.
+        accept()
+        socket.resume().end()
+        return true
+      }
       if (route.to === 'local') {
         const full = this.#waitIfFirst(route.plane)
         if (full !== undefined) {

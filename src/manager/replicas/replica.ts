@@ -303,7 +303,7 @@ export class Replica implements Coordinator {
   #route(cluster: string): Route {
     const { membership, shards } = this
     const shard = getShard(cluster)
-    if (membership.signal.aborted) return { to: 'nowhere' }
+    if (membership.signal.aborted) return { to: 'nowhere', isEvicted: true }
     if (shards.isServing(shard)) return membership.mayServe ? this.#workload!.route(cluster) : { to: 'wait' }
     const holder = membership.view.members.get(membership.view.holders[shard] ?? '')
     return holder === undefined || holder.id === this.#id ? { to: 'wait' } : { to: 'peer', peer: holder.peer }
