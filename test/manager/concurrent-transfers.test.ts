@@ -202,6 +202,7 @@ test('restoreBackup warns that the original name keeps the spec of an unfinished
   await host.client.delete(resources.virtualclusters, 'red', at)
   await eventually('red is gone', async () => (await host.client.list(resources.virtualclusters)).items.length === 0)
   await interruptRestore({ changeSpec: (spec) => ({ ...spec, isolation: { profile: 'trusted' } }) })
+  await assert.rejects(restore({ changeSpec: (spec) => spec }), /unfinished restore with another spec/)
   const notify = t.mock.method(user, 'notify')
   await restore()
   assert.match(notify.mock.calls[0].arguments[0], /warning: .* keeps the spec of an unfinished restore/)
@@ -227,4 +228,30 @@ test('saveBackup explains a manager that has stopped after announcing its endpoi
   const { host, user, beforeTransfer, stopManager } = await startCluster(cleanup)
   beforeTransfer(stopManager)
   await assert.rejects(saveBackup(user, await host.get('red'), new PassThrough(), 60), /before the backup was complete/)
+})
+
+for (const verb of ['backup', 'restore'])
+  test(`a failed ${verb} does not start an unfinished copy that no manager has reconciled`, async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const { host, user, restore, stopManager } = await startCluster(cleanup)
+    await stopManager()
+    const metadata = { name: 'blue', annotations: { 'tenantry.dev/transfer': `restore:${OTHER_HASH}` } }
+    const object = await host.client.create(resources.virtualclusters, { metadata, spec: {} }, at)
+    if (verb === 'backup') await assert.rejects(saveBackup(user, object, new PassThrough(), 1), /unfinished restore/)
+    else await assert.rejects(restore({ as: 'blue', timeoutSeconds: 1 }), /timed out/)
+
+    cleanup.use(await host.manager('one'))
+    await eventually('blue is reconciled', async () => /Waiting|Running/.test((await host.get('blue')).status?.phase))
+    assert.equal((await host.get('blue')).status.phase, 'Waiting')
+    assert.equal((await restore({ as: 'blue' })).status.phase, 'Running')
+  })
+
+test('restoreBackup advises repeating the broken upload of a copy only if the copy keeps waiting', async (t) => {
+  await using cleanup = new AsyncDisposableStack()
+  const { user, restore, interruptRestore, beforeTransfer, stopManager } = await startCluster(cleanup)
+  await interruptRestore({ as: 'blue' })
+  beforeTransfer(stopManager)
+  const notify = t.mock.method(user, 'notify')
+  await assert.rejects(restore({ as: 'blue' }), /connection to the manager failed/)
+  assert.match(notify.mock.calls.at(-1).arguments[0], /run it again if the phase stays Waiting/)
 })

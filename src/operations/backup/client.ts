@@ -8,6 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { json } from 'node:stream/consumers'
 import { resources } from '../../client/resources.ts'
 import { addAnnotations, replaceAnnotations } from '../../manager/api/annotations.ts'
+import { getDataVersion } from '../../manager/api/kubernetes.ts'
 import { sha256Hex, computeSeal, type BackupEndpoint } from '../../manager/backup/server.ts'
 import {
   BACKUP_ENDPOINT_ANNOTATION,
@@ -35,6 +36,13 @@ export function createTicket(verb: 'backup' | 'restore', others: Ticket['annotat
   const hash = sha256Hex(token)
   return { token, hash, annotations: { ...others, [TRANSFER_ANNOTATION]: `${verb}:${hash}` } }
 }
+
+export const isRestoreRequested = ({ metadata }: VirtualCluster): boolean =>
+  metadata.annotations?.[TRANSFER_ANNOTATION]?.startsWith('restore:') === true
+
+/** Whether the cluster has started, or the manager has accepted any backup for it. */
+export const hasData = (object: VirtualCluster): boolean =>
+  (getDataVersion(object) ?? object.status?.endpoint) !== undefined
 
 /** Removes the transfer request from the VirtualCluster, unless another request has replaced it. */
 export async function cancelTransfer(host: Host, object: VirtualCluster, { annotations }: Ticket): Promise<void> {

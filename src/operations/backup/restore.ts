@@ -28,6 +28,7 @@ import { isServingPreviousSpec } from '../../manager/api/lifecycle.ts'
 const OUTCOMES = {
   requesting: 'has not changed the data; run it again',
   uploading: 'continues only if the manager has received the whole file; run it again to be sure',
+  filling: 'continues only if the manager has received the whole file; run it again if the phase stays Waiting',
   uploaded: 'continues, and replaces the data',
 } as const
 
@@ -149,7 +150,7 @@ export async function restoreBackup(
     if (copy) await requireNoData(host, namespace, name)
     const bytes =
       alone && skipped.size === 0 ? createReadStream(file) : compressBackup(readBackupLines(file, index, skipped))
-    stage = 'uploading'
+    stage = copy ? 'filling' : 'uploading'
     await server.put(bytes, newVolumes)
     stage = 'uploaded'
   } catch (error) {

@@ -7,7 +7,14 @@ import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { formatCount } from '../plural.ts'
 import type { Host } from '../virtual-clusters.ts'
-import { connectToBackupServer, cancelTransfer, createTicket, isBrokenConnection } from './client.ts'
+import {
+  connectToBackupServer,
+  cancelTransfer,
+  createTicket,
+  hasData,
+  isBrokenConnection,
+  isRestoreRequested,
+} from './client.ts'
 import { FitCheck } from './fit.ts'
 import { writeChunk } from './output-file.ts'
 import { readSummaries, type Summary } from './summary.ts'
@@ -25,6 +32,13 @@ export async function saveBackup(
   progress: Progress = { hasWritten: false },
 ): Promise<void> {
   const { name, namespace } = object.metadata
+  // The request of the backup would replace that of the restore, without which a new cluster starts empty.
+  if (isRestoreRequested(object) && !hasData(object))
+    throw new CliError(
+      `virtual cluster "${name!}" has no data yet, because it waits for an unfinished restore`,
+      exitCodes.failed,
+      'Wait for that restore, or repeat it if it was interrupted.',
+    )
   const own = createTicket('backup')
   try {
     await using server = await connectToBackupServer(host, object, own, timeoutSeconds)

@@ -5,13 +5,12 @@ import { digestJson } from '../../machinery/json-digest.ts'
 import { isReason } from '../../machinery/status.ts'
 import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.ts'
 import { selectFields } from '../../manager/api/fields.ts'
-import { getDataVersion } from '../../manager/api/kubernetes.ts'
 import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, isUnserved } from '../errors.ts'
 import { recreateOnHost } from '../new-cluster.ts'
 import { undoCreation } from '../undo-creation.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
-import { cancelTransfer, type Ticket } from './client.ts'
+import { cancelTransfer, hasData, isRestoreRequested, type Ticket } from './client.ts'
 import { readIncident } from '../../manager/api/lifecycle.ts'
 import { hasAdoptedState } from '../orphans.ts'
 import { sha256Hex } from '../../manager/backup/server.ts'
@@ -42,10 +41,13 @@ const createExistsError = ({ metadata: { name, namespace } }: VirtualCluster): C
 
 /** Whether another restore has requested to fill the cluster, or the manager has accepted any backup for it. */
 function isClaimed(object: VirtualCluster, own: Ticket): boolean {
-  const request = object.metadata.annotations?.[TRANSFER_ANNOTATION] ?? ''
-  const hasData = (getDataVersion(object) ?? object.status?.endpoint) !== undefined
-  return hasData || (request.startsWith('restore:') && !request.endsWith(own.hash))
+  const isOwn = object.metadata.annotations?.[TRANSFER_ANNOTATION]?.endsWith(own.hash) === true
+  return hasData(object) || (isRestoreRequested(object) && !isOwn)
 }
+
+/** Until the manager has recorded the wait for a backup, only the request keeps a new cluster from starting empty. */
+const needsRequest = (object: VirtualCluster): boolean =>
+  !hasData(object) && !hasAdoptedState(object) && readIncident(object.status) !== 'Restoring'
 
 export interface Target {
   readonly object: VirtualCluster
@@ -83,7 +85,10 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
       subject: `the deletion of the earlier virtual cluster "${name}"`,
       done: (now) => now?.metadata.uid !== existing.metadata.uid || undefined,
     })
-  const cancel = (object: VirtualCluster): Promise<boolean> => cancelTransfer(host, object, own).then(() => false)
+  const cancel = async (object: VirtualCluster, isWaiting: boolean): Promise<false> => {
+    if (!isWaiting || !needsRequest(await find())) await cancelTransfer(host, object, own)
+    return false
+  }
   const wanted = buildVirtualCluster(request)
   if (existing === undefined || isUndone) {
     await recreateOnHost(host, wanted, request.timeoutSeconds).catch((error: unknown) => {
@@ -93,13 +98,13 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
     return {
       object,
       created: true,
-      undo: async () => (await undoCreation(host, object, (now) => isClaimed(now, own))) || cancel(object),
+      undo: async () => (await undoCreation(host, object, (now) => isClaimed(now, own))) || cancel(object, true),
     }
   }
   // A copy may reuse only an object that an earlier attempt left waiting for its data.
-  const isRequested = existing.metadata.annotations?.[TRANSFER_ANNOTATION]?.startsWith('restore:') === true
   const isWaiting =
-    existing.status?.endpoint === undefined && (isRequested || readIncident(existing.status) === 'Restoring')
+    existing.status?.endpoint === undefined &&
+    (isRestoreRequested(existing) || readIncident(existing.status) === 'Restoring')
   if (copy && !isWaiting) throw createExistsError(existing)
   const specHash = existing.metadata.annotations?.[SPEC_HASH_ANNOTATION]
   // The hash of earlier releases depends on the order of keys.
@@ -107,11 +112,13 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
   const isRetry = isWaiting && ownHashes.includes(specHash ?? '')
   // The other spec may have weaker isolation. Earlier releases recorded no hash.
   const hasOtherSpec = isWaiting && specHash !== undefined && !isRetry
-  if (copy && hasOtherSpec)
+  if (hasOtherSpec && (copy || request.changeSpec !== undefined))
     throw new CliError(
-      `virtual cluster "${name}" already exists as an unfinished copy with another spec`,
+      `virtual cluster "${name}" already exists as an unfinished ${copy ? 'copy' : 'restore'} with another spec`,
       exitCodes.failed,
-      `Repeat that restore with its file and its --set flags, choose another name, or run "${host.again(`delete ${namespace}/${name}`)}" first.`,
+      copy
+        ? `Repeat that restore with its file and its --set flags, choose another name, or run "${host.again(`delete ${namespace}/${name}`)}" first.`
+        : 'Repeat that restore with its file and its --set flags.',
     )
   if (request.changeSpec !== undefined && !isRetry)
     throw new CliError(
@@ -123,7 +130,7 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
     host.notify(
       `warning: virtual cluster "${name}" keeps the spec of an unfinished restore, which differs from that of this backup; check it with "${host.again(`status ${namespace}/${name}`)}"`,
     )
-  return { object: existing, created: false, undo: () => cancel(existing) }
+  return { object: existing, created: false, undo: () => cancel(existing, isWaiting) }
 }
 
 /** A copy drops the labels and annotations, so that tools of the original ignore it. */
