@@ -1,5 +1,6 @@
 /** A VirtualCluster has room for one transfer request, so concurrent commands replace each other's. */
 import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
 import { createWriteStream, mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -194,6 +195,16 @@ test('restoreBackup completes an unfinished copy whose spec has another order of
   await interruptRestore({ as: 'blue', changeSpec: () => ({ engine: 'packed', paused: false }) })
   const copy = await restore({ as: 'blue', changeSpec: () => ({ paused: false, engine: 'packed' }) })
   assert.equal(copy.status.phase, 'Running')
+})
+
+test('restoreBackup completes an unfinished copy whose spec an earlier release has hashed', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, restore, interruptRestore } = await startCluster(cleanup)
+  const copy = { as: 'blue', changeSpec: () => ({ paused: false, engine: 'packed' }) }
+  await interruptRestore(copy)
+  const annotations = { 'tenantry.dev/restored-spec': hash('sha256', '{"paused":false,"engine":"packed"}') }
+  await host.client.patch(resources.virtualclusters, 'blue', { type: 'merge', body: { metadata: { annotations } } }, at)
+  assert.equal((await restore(copy)).status.phase, 'Running')
 })
 
 test('restoreBackup warns that the original name keeps the spec of an unfinished restore', async (t) => {
