@@ -63,7 +63,7 @@ export const SECTIONS: readonly Section[] = [
     title: 'Large installation',
     commands: ['bench/scale.ts'],
     method:
-      'A manager with the heap settings of a 4 GiB pod creates, reconfigures, restarts and deletes 10,000 and 1,000 virtual clusters, a tenth of them with pods.\nA block is the longest event-loop tick of a step, without the time in which other threads had the core. The table gives the median of the rounds, and a single round can exceed the goal.',
+      'A manager with the heap settings of a 4 GiB pod creates, reconfigures, restarts and deletes 10,000 and 1,000 virtual clusters, a tenth of them with pods. Their clients reconnect at once.\nA block is the longest event-loop tick of a step, without the time in which other threads had the core. The table gives the median of the rounds, and a single round can exceed the goal.',
     reference: '1,000 clusters',
   },
   {
