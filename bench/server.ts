@@ -5,28 +5,60 @@
  *
  * Usage: node bench/server.ts
  */
+import { getMedian } from './figure.ts'
 import { compare, compareWithItself, readRss } from './report.ts'
-import { interleave } from './rounds.ts'
-import { build, startServer, type ServerKind } from './server/start.ts'
-import { measure, PODS, type Figures } from './server/work.ts'
+import { countRounds } from './rounds.ts'
+import { Client } from './server/client.ts'
+import { build, startServer, type Server } from './server/start.ts'
+import { createPods, measureGets, measureWrites, PODS, type Figures } from './server/work.ts'
 
-async function run(serverKind: ServerKind): Promise<Figures & { readonly readyMs: number }> {
-  await using server = await startServer(serverKind)
-  const readMemory = (): number => server.pids.reduce((sum, pid) => sum + readRss(pid), 0)
-  return { ...(await measure(server.kubeconfig, readMemory)), readyMs: server.readyAfter }
+const CASES = [
+  ['real', 'real'],
+  ['own', 'sqlite'],
+  ['again', 'sqlite'],
+] as const
+/** The speed of a shared machine changes within seconds, so the servers take turns of about a fifth of a second. */
+const GETS_PER_TURN = { real: 250, sqlite: 1000 } as const
+/** The rate of the embedded server triples during its first 15,000 gets, so these turns do not count. */
+const WARM_UP_TURNS = 25
+const TURNS = 60
+
+type CaseName = (typeof CASES)[number][0]
+type Round = Record<CaseName, Figures & { readonly gets: number; readonly readyMs: number }>
+
+/** Swaps the two embedded servers at every other step, so that they follow kube-apiserver equally often. */
+const alternate = <Case>(cases: readonly Case[], step: number): readonly Case[] =>
+  step % 2 === 0 ? cases : [cases[0]!, ...cases.slice(1).reverse()]
+
+async function measureRound(cases: readonly (typeof CASES)[number][]): Promise<Round> {
+  await using stack = new AsyncDisposableStack()
+  const started: { name: CaseName; server: Server; client: Client; count: number; getRates: number[] }[] = []
+  for (const [name, serverKind] of cases) {
+    const server = stack.use(await startServer(serverKind))
+    const client = stack.adopt(new Client(server.kubeconfig), (one) => one.close())
+    await createPods(client)
+    started.push({ name, server, client, count: GETS_PER_TURN[serverKind], getRates: [] })
+  }
+  for (let turn = 0; turn < TURNS; turn++)
+    for (const { client, count, getRates } of alternate(started, turn))
+      getRates.push(await measureGets(client, count, turn * count))
+  const round: Partial<Round> = {}
+  for (const { name, server, client, getRates } of started) {
+    const readMemory = (): number => server.pids.reduce((sum, pid) => sum + readRss(pid), 0)
+    const writes = await measureWrites(server.kubeconfig, client, readMemory)
+    round[name] = { ...writes, gets: getMedian(getRates.slice(WARM_UP_TURNS)), readyMs: server.readyAfter }
+  }
+  return round as Round
 }
 
 build()
 // The first start fills the compile cache. The client shares the cores, so every case must find its code equally compiled.
-for (const serverKind of ['sqlite', 'real'] as const) await run(serverKind)
-const { own, real, again } = await interleave({
-  own: () => run('sqlite'),
-  real: () => run('real'),
-  again: () => run('sqlite'),
-})
+await measureRound(CASES.slice(-1))
+const rounds: Round[] = []
+for (let round = 0; round < countRounds(); round++) rounds.push(await measureRound(alternate(CASES, round)))
 
 const ROWS = [
-  { name: 'Gets', unit: '/s', figure: 'gets' },
+  { name: 'Gets, warm', unit: '/s', figure: 'gets' },
   { name: 'Deletes', unit: '/s', figure: 'deletes' },
   { name: 'Watch latency with 50 watchers and 100 writes a second, median', unit: 'ms', figure: 'watchP50' },
   { name: 'Watch latency with 50 watchers and 100 writes a second, p99', unit: 'ms', figure: 'watchP99' },
@@ -34,7 +66,7 @@ const ROWS = [
   { name: 'Start to ready', unit: 'ms', figure: 'readyMs' },
 ] as const
 
+const read = (name: CaseName, figure: keyof Round[CaseName]): number[] => rounds.map((round) => round[name][figure])
 for (const { name, unit, figure } of ROWS)
-  compare({ name, unit, values: own.map((one) => one[figure]), references: real.map((one) => one[figure]) })
-const readGets = (rounds: typeof own): number[] => rounds.map(({ gets }) => gets)
-compareWithItself('Gets', '/s', readGets(again), readGets(own))
+  compare({ name, unit, values: read('own', figure), references: read('real', figure) })
+compareWithItself('Gets', '/s', read('again', 'gets'), read('own', 'gets'))

@@ -1,5 +1,4 @@
 /** The benchmark's workload, which is the same for every server. */
-import { getMedian } from '../figure.ts'
 import { pause, percentile } from '../report.ts'
 import type { Send } from '../../test/support/session.ts'
 import { Client } from './client.ts'
@@ -7,8 +6,7 @@ import { Client } from './client.ts'
 /** Concurrent requests. */
 const CONCURRENCY = 16
 export const PODS = 3000
-/** Gets are repeated for this long, because a fixed number would be over in a second on the faster server. */
-const GETS_MS = 5000
+const NAMESPACE = 'web'
 const WATCH_SECONDS = 5
 const WATCHERS = 50
 /** Writes per second during the watch measurement. */
@@ -77,7 +75,6 @@ export async function prepare(session: Pick<Client, 'must'>, namespaces: readonl
 
 export interface Figures {
   /** Requests per second. */
-  readonly gets: number
   readonly deletes: number
   /** Milliseconds from the sending of a write until a watcher has its event. */
   readonly watchP50: number
@@ -116,8 +113,8 @@ async function watch(
   const started = performance.now()
   const writes: Promise<unknown>[] = []
   for (let i = 0; i < count; i++) {
-    const due = started + (i * 1000) / RATE
-    if (due > performance.now()) await pause(due - performance.now())
+    const waitMs = started + (i * 1000) / RATE - performance.now()
+    if (waitMs > 0) await pause(waitMs)
     const body = `{"metadata":{"annotations":{"bench/sent":"${performance.now()}"}}}`
     const path = podOf(namespace, i % 200)
     writes.push(session.must(path, { method: 'PATCH', body, type: 'application/merge-patch+json' }))
@@ -133,19 +130,19 @@ async function watch(
 const NOTHING = Buffer.alloc(0)
 const MARK = Buffer.from('"bench/sent":"')
 
-/** Runs the whole workload against one server. */
-export async function measure(kubeconfig: string, readMemory: () => number): Promise<Figures> {
-  const session = new Client(kubeconfig)
-  const namespace = 'web'
-  await prepare(session, [namespace])
-  await rateOf(session, PODS, (i) => [podsOf(namespace), { method: 'POST', body: pod(i) }])
-  const getRates: number[] = []
-  for (const until = performance.now() + GETS_MS; performance.now() < until;)
-    getRates.push(await rateOf(session, PODS, (i) => [podOf(namespace, i), {}]))
-  const gets = getMedian(getRates)
-  const latencies = await watch(kubeconfig, session, namespace, WATCH_SECONDS)
+export async function createPods(session: Client): Promise<void> {
+  await prepare(session, [NAMESPACE])
+  await rateOf(session, PODS, (i) => [podsOf(NAMESPACE), { method: 'POST', body: pod(i) }])
+}
+
+/** Gets `count` pods from the index `first` on, and returns the requests per second. */
+export const measureGets = (session: Client, count: number, first: number): Promise<number> =>
+  rateOf(session, count, (i) => [podOf(NAMESPACE, (first + i) % PODS), {}])
+
+/** Patches the pods under watch, and then deletes them. */
+export async function measureWrites(kubeconfig: string, session: Client, readMemory: () => number): Promise<Figures> {
+  const latencies = await watch(kubeconfig, session, NAMESPACE, WATCH_SECONDS)
   const memory = readMemory()
-  const deletes = await rateOf(session, PODS, (i) => [podOf(namespace, i), { method: 'DELETE' }])
-  session.close()
-  return { gets, deletes, watchP50: percentile(latencies, 0.5), watchP99: percentile(latencies, 0.99), memory }
+  const deletes = await rateOf(session, PODS, (i) => [podOf(NAMESPACE, i), { method: 'DELETE' }])
+  return { deletes, watchP50: percentile(latencies, 0.5), watchP99: percentile(latencies, 0.99), memory }
 }
