@@ -123,9 +123,15 @@ for (const { name, start, version, count } of HOSTS)
         .filter(({ spec }) => spec.variables !== undefined)
         .map(({ metadata }) => metadata.name)
 
-    async function updateClasses(client, wanted) {
+    /** A busy kube-apiserver can exceed its own deadline while it compiles 100 classes. The class controller retries too. */
+    async function updateClasses(client, wanted, retries = 5) {
       const policy = new ClassPolicy(client, () => {})
-      return policy.update(wanted).finally(() => policy.close())
+      try {
+        return await policy.update(wanted).finally(() => policy.close())
+      } catch (error) {
+        if (error.reason !== 'Timeout' || retries === 0) throw error
+        return updateClasses(client, wanted, retries - 1)
+      }
     }
 
     /** A further class shows when the server has compiled this version. */
