@@ -1,16 +1,21 @@
 /** Virtual clusters move between replicas without a failed request. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { get } from 'node:https'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { after, before, describe, it } from 'node:test'
+import { setTimeout as delay } from 'node:timers/promises'
 import { ClientGoLoad, skipWithoutClientGo } from '../support/client-go-load.ts'
+import { eventually } from '../support/eventually.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
-import { ReplicaSet } from '../support/replicas.ts'
+import { haveEqualShares, ReplicaSet } from '../support/replicas.ts'
 import { end } from '../support/tenantry.ts'
 import { checkPromisedTime } from '../support/promised-times.ts'
 
 const ROUNDS = Number(process.env['TENANTRY_HANDOVER_ROUNDS'] ?? 1)
 const NUMBERS = [2, 3]
+/** Longer than a leaving replica waits for the start of a shard and then for the end of forwarded connections. */
+const SLOW_START_MS = 16_000
 
 /** A TCP load balancer in front of all replicas. It uses round robin, and tries the next replica if one refuses a connection. */
 async function startBalancer(port: number) {
@@ -68,10 +73,6 @@ describe('a rolling restart of two replicas', { skip: skipWithoutPostgres() || s
       }
     }
     const reports = await Promise.all(loads.map((load) => load.stop()))
-    for (const { failures, leasesLost, resumes } of reports) {
-      assert.deepEqual({ failures, leasesLost }, { failures: [], leasesLost: 0 })
-      assert.ok(resumes >= ROUNDS, 'the virtual cluster has not moved')
-    }
     const pauses = reports.flatMap(({ slow }) =>
       moves.map(([from, to]) =>
         Math.max(0, ...slow.filter(([at, ms]) => at + ms >= from && at <= to).map(([, ms]) => ms)),
@@ -80,5 +81,32 @@ describe('a rolling restart of two replicas', { skip: skipWithoutPostgres() || s
     const sum = (field: 'requests' | 'resumes' | 'relists') => reports.reduce((all, report) => all + report[field], 0)
     t.diagnostic(`${sum('requests')} requests; ${sum('resumes')} watches resumed, ${sum('relists')} with a new list`)
     checkPromisedTime(t, 'the pause of a handover', pauses)
+    for (const { failures, leasesLost, resumes } of reports) {
+      assert.deepEqual({ failures, leasesLost }, { failures: [], leasesLost: 0 })
+      assert.ok(resumes >= ROUNDS, 'the virtual cluster has not moved')
+    }
+  })
+
+  it('serves a connection that waits at the leaving replica for a slow successor', async () => {
+    await using set = await ReplicaSet.create(server, '--lease-duration 120')
+    const [leaving, successor] = await Promise.all([set.start(2), set.start(3)])
+    await set.balanced(2)
+    const name = await set.findName(leaving.address, 'tenant')
+    await set.host.create(name)
+    await set.host.phase(name, 'Running')
+    const kubeconfig = await set.readKubeconfig(name, leaving.address)
+    const endpoint = { host: leaving.address, port: Number(/127\.0\.0\.2:(\d+)/.exec(kubeconfig)![1]) }
+
+    // The successor starts no cluster until it has listed the host objects.
+    successor.toHost.cut()
+    const exit = end(leaving.child, 'SIGTERM')
+    await eventually('the shards have moved', async () => haveEqualShares(await set.readHolders(), 1))
+    // This client has neither a timeout nor a retry.
+    const request = get({ ...endpoint, path: '/livez', agent: false, rejectUnauthorized: false })
+    const outcome = once(request, 'response').then(([response]) => response.resume().statusCode, String)
+    await Promise.race([exit, delay(SLOW_START_MS)])
+    successor.toHost.heal()
+    assert.equal(await outcome, 200)
+    assert.equal(await exit, 0)
   })
 })

@@ -73,6 +73,8 @@ export class Router {
   /** The unbound ports whose retry has failed too. Each is logged once. */
   readonly #blocked = new Set<number>()
   readonly #sockets = new Set<Socket>()
+  /** The client connections that no control plane has accepted yet. */
+  readonly #pending = new Set<Socket>()
   /** The client connections that this replica forwards, each with its peer once that has accepted it. */
   readonly #forwarded = new Map<Socket, PeerAddress | undefined>()
   /** The connections that other replicas forward to this one. */
@@ -87,6 +89,10 @@ export class Router {
 
   get forwardedConnections(): number {
     return this.#forwarded.size
+  }
+
+  get pendingConnections(): number {
+    return this.#pending.size
   }
 
   get blockedPorts(): number {
@@ -107,7 +113,10 @@ export class Router {
     if (known?.cluster === cluster) return known.bound
     known?.server.close()
     const isRetry = this.#unbound.delete(port)
-    const server = createServer({ ...TCP_OPTIONS, pauseOnConnect: true }, (socket) => void this.#serve(socket, cluster))
+    const server = createServer({ ...TCP_OPTIONS, pauseOnConnect: true }, (socket) => {
+      this.#pending.add(socket)
+      void this.#serve(socket, cluster).finally(() => this.#pending.delete(socket))
+    })
     // The control plane explains its own, lower limit to the client.
     server.maxConnections = 2 * defaultLimits.connections
     const bound = new Promise<boolean>((resolve) => {

@@ -145,10 +145,13 @@ export class Replica implements Coordinator {
     await membership.sync().catch(() => undefined)
     const hasSuccessor = (): boolean => membership.isHealthy && this.#listAvailable().length > 0
     if (!hasSuccessor()) return
+    const deadline = membership.steady() + LEAVE_TIMEOUT_MS
     await this.#waitUntil(() => !hasSuccessor() || !membership.view.holders.includes(this.#id), LEAVE_TIMEOUT_MS)
     await this.#waitUntil(() => !this.#isHandingOver, START_TIMEOUT_MS)
     if (isInEndpoints) await this.#waitUntil(() => !hasSuccessor(), ENDPOINT_SPREAD_MS)
     await this.router.closePorts()
+    // A successor may still be starting the clusters for which connections wait here.
+    await this.#waitUntil(() => !hasSuccessor() || this.router.pendingConnections === 0, deadline - membership.steady())
     let draining: Promise<void> | undefined
     await this.#waitUntil(() => {
       if (this.router.forwardedConnections === 0) return true
