@@ -14,8 +14,8 @@ import { checkPromisedTime } from '../support/promised-times.ts'
 
 const ROUNDS = Number(process.env['TENANTRY_HANDOVER_ROUNDS'] ?? 1)
 const NUMBERS = [2, 3]
-/** Longer than a leaving replica waits for the start of a shard and then for the end of forwarded connections. */
-const SLOW_START_MS = 16_000
+/** Longer than a leaving replica waits for the end of forwarded connections. */
+const SLOW_START_MS = 6000
 
 /** A TCP load balancer in front of all replicas. It uses round robin, and tries the next replica if one refuses a connection. */
 async function startBalancer(port: number) {
@@ -87,7 +87,7 @@ describe('a rolling restart of two replicas', { skip: skipWithoutPostgres() || s
     }
   })
 
-  it('serves a connection that waits at the leaving replica for a slow successor', async () => {
+  it('serves a connection that waits at the leaving replica for a slow successor, and logs the delay', async () => {
     await using set = await ReplicaSet.create(server, '--lease-duration 120')
     const [leaving, successor] = await Promise.all([set.start(2), set.start(3)])
     await set.balanced(2)
@@ -104,6 +104,8 @@ describe('a rolling restart of two replicas', { skip: skipWithoutPostgres() || s
     // This client has neither a timeout nor a retry.
     const request = get({ ...endpoint, path: '/livez', agent: false, rejectUnauthorized: false })
     const outcome = once(request, 'response').then(([response]) => response.resume().statusCode, String)
+    const warning = new RegExp(`replica ${successor.address} has not confirmed the start.*/${name}`)
+    await eventually('the leaving replica warns', () => warning.test(leaving.log))
     await Promise.race([exit, delay(SLOW_START_MS)])
     successor.toHost.heal()
     assert.equal(await outcome, 200)

@@ -290,6 +290,7 @@ export class Replica implements Coordinator {
     const target = membership.view.members.get(id)!
     // A target that has just crashed would leave the clusters unserved until it is evicted.
     if (!(await this.#call(target, { type: 'sync' }))) return
+    const unconfirmed: number[] = []
     const handOver = async (move: Move): Promise<void> => {
       try {
         await this.shards.remove(move.shard, () => void membership.sync([move]).catch(() => undefined))
@@ -298,9 +299,15 @@ export class Replica implements Coordinator {
       }
       await membership.sync().catch(() => undefined)
       void this.#announcement.run()
-      await this.#call(target, { type: 'sync', waitsFor: move.shard })
+      if (!(await this.#call(target, { type: 'sync', waitsFor: move.shard }))) unconfirmed.push(move.shard)
     }
     await Promise.all(moves.map(handOver))
+    const clusters = unconfirmed.flatMap((shard) => this.#workload!.listClusters(shard))
+    if (clusters.length > 0)
+      this.#options.log.warn(
+        `the replica ${target.name} has not confirmed the start of the virtual clusters that it takes over, so their requests may fail; check its log`,
+        { clusters: clusters.join() },
+      )
   }
 
   #route(cluster: string): Route {
