@@ -78,6 +78,8 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   readonly #openapi: RemoteOpenApi
   /** Names of the APIServices to check; `true` means that their documents are refreshed too. */
   readonly #due = new Map<string, boolean>()
+  /** An APIService has one check at a time, or a slow one would overwrite the result of a later one. */
+  readonly #checking = new Set<string>()
   readonly #failures = new Map<string, number>()
   readonly #timers = new Set<() => void>()
   #watches: (() => void)[] = []
@@ -278,6 +280,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     // A burst of events results in one check.
     await new Promise(setImmediate)
     for (let next = this.#take(); next !== undefined; next = this.#take()) {
+      this.#checking.add(next.remote.name)
       try {
         await this.#reconcile(next.remote, next.documents)
       } catch (error) {
@@ -286,12 +289,14 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
           this.#again(next.remote.name, next.documents)
         }
       }
+      this.#checking.delete(next.remote.name)
     }
     if (--this.#working === 0) for (const done of this.#idle.splice(0)) done()
   }
 
   #take(): { remote: RemoteService; documents: boolean } | undefined {
     for (const [name, documents] of this.#due) {
+      if (this.#checking.has(name)) continue
       this.#due.delete(name)
       const remote = this.#byName(name)
       if (remote !== undefined && !this.#closed) return { remote, documents }
