@@ -21,13 +21,14 @@ const readMode = async (tenant: Client) => (await tenant.get(resources.configmap
 describe('two replicas', { skip: skipWithoutPostgres() }, () => {
   let server: PostgresServer
   let set: ReplicaSet
+  let first: ReplicaProcess
   let second: ReplicaProcess
   let synced: string[]
   let tenants: { name: string; viaFirst: Client; viaSecond: Client }[]
   before(async () => {
     server = await PostgresServer.start()
     set = await ReplicaSet.create(server, '--lease-duration 6')
-    await set.start(2)
+    first = await set.start(2)
     second = await set.start(3)
     await set.balanced(2)
     tenants = await Promise.all(
@@ -100,6 +101,7 @@ describe('two replicas', { skip: skipWithoutPostgres() }, () => {
   it('take over from a killed one, and delete what it held', async () => {
     await end(second.child, 'SIGKILL')
     await checkTakeover('killed')
+    assert.match(first.log, /127\.0\.0\.3 has missed heartbeats.* 6 s[^]*127\.0\.0\.3 is not responding/)
     for (const { name } of tenants) await set.host.client.delete(resources.virtualclusters, name, at)
     await eventually('no port claim remains', async () => {
       const ports = await query(

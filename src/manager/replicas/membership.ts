@@ -71,6 +71,8 @@ export class Membership implements Leadership {
   readonly #loops: Promise<void>[] = []
   /** Moves that are sent with every heartbeat until one has succeeded. */
   readonly #moves = new Set<Move>()
+  /** The members whose silence has been logged. */
+  #unresponsive: ReadonlySet<string> = new Set()
   #details: (OwnDetails & Pick<MemberDetails, 'lease'>) | undefined
   #view: MemberView = { members: new Map(), holders: [], registryRevision: 0 }
 
@@ -274,9 +276,19 @@ export class Membership implements Leadership {
       members.values().map(({ id, beat }) => [id, beat]),
       this.steady(),
     )
+    this.#logUnresponsive()
     this.#resignIfBehind(this.#host, this.#database, (id) => members.get(id)!.reachesHost)
     this.signal.throwIfAborted()
     await this.#options.onView(this.#view)
+  }
+
+  #logUnresponsive(): void {
+    const late = [...this.#view.members.values()].filter((member) => !this.isResponsive(member))
+    for (const { name, leaseDurationMs } of late.filter(({ id }) => !this.#unresponsive.has(id)))
+      this.#options.log.warn(
+        `the replica ${name} has missed heartbeats; it keeps its virtual clusters until it has been silent for ${leaseDurationMs / 1000} s (--lease-duration)`,
+      )
+    this.#unresponsive = new Set(late.map(({ id }) => id))
   }
 
   /**
