@@ -8,7 +8,7 @@ import { REJECTED_STATUS_PREFIX } from '../manager/api/reasons.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 
 /** An unreachable host delays the result of a command by no more than this. */
-const LOOKUP_TIMEOUT_MS = 2000
+export const LOOKUP_TIMEOUT_MS = 2000
 
 /** Returns the manager's report. Returns undefined if the host has stored a status since, or the user may not list events. */
 export async function findStatusRejection(host: Client, { metadata }: VirtualCluster): Promise<string | undefined> {

@@ -1,6 +1,7 @@
 /** Functions for reading and awaiting VirtualCluster objects, shared by the commands. */
 import type { Connection } from '../client/connection.ts'
 import type { Client } from '../client/contract.ts'
+import { ConnectionError } from '../client/errors.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import { DEFAULT_INSTALLATION_NAMESPACE } from '../manager/api/deletion.ts'
@@ -9,7 +10,7 @@ import { acceptsRequests } from '../manager/api/lifecycle.ts'
 import { readKubeconfigSecret, type AdminKubeconfigs } from '../manager/api/admin-kubeconfigs.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, isUnserved } from './errors.ts'
-import { findStatusRejection } from './rejected-status.ts'
+import { findStatusRejection, LOOKUP_TIMEOUT_MS } from './rejected-status.ts'
 
 export const DEFAULT_NAMESPACE = DEFAULT_INSTALLATION_NAMESPACE
 
@@ -130,8 +131,11 @@ export async function waitFor<T>(
       timers.push(setTimeout(printReason, NOTICE_DELAY_MS))
       const late = async (): Promise<void> => {
         const object = informer.get(namespace, name)
-        const rejection = object && (await findStatusRejection(host.client, object))
-        const message = `timed out after ${seconds} s waiting for ${subject}: ${rejection ?? why()}`
+        const [outage, rejection] = await Promise.all([
+          findOutage(host.client, namespace, name),
+          object && findStatusRejection(host.client, object),
+        ])
+        const message = `timed out after ${seconds} s waiting for ${subject}: ${outage ?? rejection ?? why()}`
         reject(new CliError(message, exitCodes.timeout, `See "${host.again(`status ${name}`)}" for details.`))
       }
       timers.push(setTimeout(() => void late(), getRemainingMs(startedAt, seconds)))
@@ -152,6 +156,16 @@ export async function waitFor<T>(
   } finally {
     timers.forEach(clearTimeout)
     stop?.()
+  }
+}
+
+/** An informer keeps its last state while the host is down, so only a request shows an outage. */
+async function findOutage(client: Client, namespace: string, name: string): Promise<string | undefined> {
+  try {
+    await client.get(resources.virtualclusters, name, { namespace, signal: AbortSignal.timeout(LOOKUP_TIMEOUT_MS) })
+    return undefined
+  } catch (error) {
+    return error instanceof ConnectionError ? error.message : undefined
   }
 }
 
