@@ -12,7 +12,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { openOutput } from '../../src/operations/backup/output-file.ts'
 import { restoreBackup, selectBackups } from '../../src/operations/backup/restore.ts'
-import { saveBackup } from '../../src/operations/backup/save.ts'
+import { saveAll, saveBackup } from '../../src/operations/backup/save.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, ManagedHost } from '../support/managers.ts'
 
@@ -171,7 +171,7 @@ test('restoreBackup completes an unfinished copy only if it requests the same sp
   const { restore, interruptRestore } = await startCluster(cleanup)
   const trusted = { as: 'blue', changeSpec: (spec) => ({ ...spec, isolation: { profile: 'trusted' } }) }
   await interruptRestore(trusted)
-  await assert.rejects(restore({ as: 'blue' }), /unfinished copy with another spec/)
+  await assert.rejects(restore({ as: 'blue' }), /unfinished copy with another spec \(spec\.isolation\)$/)
   assert.equal((await restore(trusted)).status.phase, 'Running')
 })
 
@@ -217,6 +217,37 @@ test('restoreBackup warns that the original name keeps the spec of an unfinished
   const notify = t.mock.method(user, 'notify')
   await restore()
   assert.match(notify.mock.calls[0].arguments[0], /warning: .* keeps the spec of an unfinished restore/)
+})
+
+test('restoreBackup repeats a finished restore with a changed spec only while the cluster has that spec', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, restore, patch } = await startCluster(cleanup)
+  await host.client.delete(resources.virtualclusters, 'red', at)
+  await eventually('red is gone', async () => (await host.client.list(resources.virtualclusters)).items.length === 0)
+  const restoreWithWeight = (weight) => restore({ changeSpec: (spec) => ({ ...spec, weight }) })
+  await restoreWithWeight(2)
+  assert.equal((await restoreWithWeight(2)).spec.weight, 2)
+  await assert.rejects(restoreWithWeight(3), /--set does not change/)
+  await patch({ spec: { weight: 4 } })
+  await assert.rejects(restoreWithWeight(2), /--set does not change/)
+})
+
+test('saveAll waits for only one cluster if no manager is running', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, user, stopManager } = await startCluster(cleanup)
+  await stopManager()
+  const failed = await saveAll(user, [await host.get('red'), await host.create('blue')], new PassThrough(), 1)
+  assert.match(failed[0].message, /"red".*timed out/)
+  assert.match(failed[1].message, /"blue".*: no manager is running$/)
+})
+
+test('saveAll continues after a timeout while a manager is running', async (t) => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, user, getPlane } = await startCluster(cleanup)
+  t.mock.method(await getPlane(), 'backup', () => new PassThrough())
+  const red = await host.get('red')
+  const failed = await saveAll(user, [red, red], new PassThrough(), 1)
+  assert.match(failed[1].message, /timed out/)
 })
 
 test('saveBackup does not blame the manager for a host that refuses connections', async () => {

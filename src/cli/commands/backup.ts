@@ -28,7 +28,7 @@ export const command: Command = {
     },
     'no-clobber': { type: 'boolean', description: 'fail instead of replacing an existing file' },
     all: { type: 'boolean', description: 'save all virtual clusters of the host, or of --namespace, to one file' },
-    timeout: { type: 'string', value: 'TIME', description: 'how long to wait for the manager', default: '60' },
+    timeout: { type: 'string', value: 'TIME', description: 'how long to wait for each cluster', default: '60' },
   },
   words: [0, Infinity],
   isClusterName: (word) => !word.includes('://'),

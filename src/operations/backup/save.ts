@@ -5,6 +5,7 @@ import { ConnectionError } from '../../client/errors.ts'
 import { listUnappliedPaths } from '../../manager/api/spec-in-force.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { checkManagerLease } from '../manager-liveness.ts'
 import { formatCount } from '../plural.ts'
 import type { Host } from '../virtual-clusters.ts'
 import {
@@ -115,6 +116,9 @@ export async function saveAll(host: Host, objects: readonly VirtualCluster[], ou
   for (const object of objects) {
     const progress = { hasWritten: false }
     try {
+      // Without a manager, every further cluster would use up the timeout too.
+      if (failed.at(-1)?.code === exitCodes.timeout && (await checkManagerLease(host.client)) !== undefined)
+        throw new CliError('no manager is running', exitCodes.timeout, 'Start the manager, and run the command again.')
       await saveBackup(host, object, out, timeoutSeconds, progress)
     } catch (error) {
       const { name = '', namespace = '' } = object.metadata

@@ -6,6 +6,7 @@ import { isReason } from '../../machinery/status.ts'
 import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.ts'
 import { selectFields } from '../../manager/api/fields.ts'
 import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { diffObjects } from '../../syncer/explain/differences.ts'
 import { CliError, exitCodes, isUnserved } from '../errors.ts'
 import { recreateOnHost } from '../new-cluster.ts'
 import { undoCreation } from '../undo-creation.ts'
@@ -109,12 +110,14 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
   const specHash = existing.metadata.annotations?.[SPEC_HASH_ANNOTATION]
   // The hash of earlier releases depends on the order of keys.
   const ownHashes = [digestJson(wanted.spec), sha256Hex(JSON.stringify(wanted.spec))]
-  const isRetry = isWaiting && ownHashes.includes(specHash ?? '')
+  const changed = listChangedFields(existing, wanted)
+  // A finished restore may be repeated too, unless the spec was edited since.
+  const isRetry = ownHashes.includes(specHash ?? '') && (isWaiting || changed.length === 0)
   // The other spec may have weaker isolation. Earlier releases recorded no hash.
   const hasOtherSpec = isWaiting && specHash !== undefined && !isRetry
   if (hasOtherSpec && (copy || request.changeSpec !== undefined))
     throw new CliError(
-      `virtual cluster "${name}" already exists as an unfinished ${copy ? 'copy' : 'restore'} with another spec`,
+      `virtual cluster "${name}" already exists as an unfinished ${copy ? 'copy' : 'restore'} with another spec${changed.length > 0 ? ` (${changed.join(', ')})` : ''}`,
       exitCodes.failed,
       copy
         ? `Repeat that restore with its file and its --set flags, choose another name, or run "${host.again(`delete ${namespace}/${name}`)}" first.`
@@ -132,6 +135,10 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
     )
   return { object: existing, created: false, undo: () => cancel(existing, isWaiting) }
 }
+
+const listChangedFields = (existing: VirtualCluster, wanted: VirtualCluster): string[] => [
+  ...new Set(diffObjects(selectOwnSpec(existing), wanted.spec, 'spec').map(({ path }) => path)),
+]
 
 /** A copy drops the labels and annotations, so that tools of the original ignore it. */
 function buildVirtualCluster({
