@@ -98,6 +98,17 @@ describe('two replicas', { skip: skipWithoutPostgres() }, () => {
       await checkReturn(place)
     })
 
+  it('log the end of an earlier process on their own address as such', async () => {
+    await Promise.all([first, second].map(({ child }) => end(child, 'SIGKILL')))
+    first = await set.start(2)
+    await eventually('the eviction is logged', () =>
+      (first.startLog + first.log).includes(`earlier process of the replica ${FIRST}`),
+    )
+    await checkTakeover('restarted')
+    second = await set.start(3)
+    await checkReturn('restarted')
+  })
+
   it('take over from a killed one, and delete what it held', async () => {
     await end(second.child, 'SIGKILL')
     await checkTakeover('killed')

@@ -98,6 +98,8 @@ export interface ReplicaProcess {
   readonly toDatabase: NetworkPath
   /** Its standard error so far. */
   log: string
+  /** The log before the replica was ready. */
+  readonly startLog: string
 }
 
 export class ReplicaSet implements AsyncDisposable {
@@ -147,11 +149,11 @@ export class ReplicaSet implements AsyncDisposable {
     const kubeconfig = this.host.path(`kubeconfig-${n}`)
     writeFileSync(kubeconfig, this.host.kubeconfig.replace(`:${hostPort}`, `:${toHost.port}`))
     const words = `manager --kubeconfig ${kubeconfig} --data-dir ${this.host.path(directory)} --address ${address} --store postgres ${this.flags}`
-    const { child } = await this.cli.start(words.trim(), {
+    const { child, errors } = await this.cli.start(words.trim(), {
       ...env,
       TENANTRY_DATABASE_URL: withPort(this.url, toDatabase.port),
     })
-    const replica = { address, child, toHost, toDatabase, log: '' }
+    const replica = { address, child, toHost, toDatabase, startLog: errors, log: '' }
     child.stderr!.on('data', (piece) => {
       replica.log += piece
       if (process.env['TENANTRY_TEST_LOG']) process.stderr.write(`${address} ${piece}`)

@@ -42,7 +42,7 @@ export class Tenantry implements Disposable {
   async start(
     words: string,
     env: Record<string, string> = {},
-  ): Promise<{ child: ChildProcess; line: string; milliseconds: number }> {
+  ): Promise<{ child: ChildProcess; line: string; errors: string; milliseconds: number }> {
     const started = performance.now()
     const child = spawn(process.execPath, [...this.launch, ...words.split(' ')], {
       env: { ...this.env, ...env },
@@ -61,7 +61,7 @@ export class Tenantry implements Disposable {
         reject(new Error(`tenantry ${words} ended with ${signal ?? code}\n${output}${errors}`)),
       )
     })
-    return { child, line, milliseconds: performance.now() - started }
+    return { child, line, errors, milliseconds: performance.now() - started }
   }
 
   [Symbol.dispose](): void {

@@ -282,11 +282,15 @@ export class Membership implements Leadership {
     await this.#options.onView(this.#view)
   }
 
+  #formatPeer(name: string): string {
+    return `${name === this.#details!.name ? 'the earlier process of ' : ''}the replica ${name}`
+  }
+
   #logUnresponsive(): void {
     const late = [...this.#view.members.values()].filter((member) => !this.isResponsive(member))
     for (const { name, leaseDurationMs } of late.filter(({ id }) => !this.#unresponsive.has(id)))
       this.#options.log.warn(
-        `the replica ${name} has missed heartbeats; it keeps its virtual clusters until it has been silent for ${leaseDurationMs / 1000} s (--lease-duration)`,
+        `${this.#formatPeer(name)} has missed heartbeats; it keeps its virtual clusters until it has been silent for ${leaseDurationMs / 1000} s (--lease-duration)`,
       )
     this.#unresponsive = new Set(late.map(({ id }) => id))
   }
@@ -324,7 +328,7 @@ export class Membership implements Leadership {
       if (entry !== undefined && !(await this.#lease.evict(id, entry)) && !hasEnded) continue
       await this.#table.evict(id, hasEnded ? undefined : beat)
       log.warn(
-        `the replica ${name} ${hasEnded ? 'has ended' : 'is not responding'}; the running replicas take over its virtual clusters`,
+        `${this.#formatPeer(name)} ${hasEnded ? 'has ended' : 'is not responding'}; the running replicas take over its virtual clusters`,
       )
       await this.sync()
     }
