@@ -168,7 +168,9 @@ test('openOutput without overwrite keeps a file that a concurrent backup has wri
 
 test('restoreBackup completes an unfinished copy only if it requests the same spec', async () => {
   await using cleanup = new AsyncDisposableStack()
-  const { restore, interruptRestore } = await startCluster(cleanup)
+  const { host, restore, interruptRestore } = await startCluster(cleanup)
+  const metadata = { name: 'standard', annotations: { 'tenantry.dev/is-default-class': 'true' } }
+  await host.client.create(resources.virtualclusterclasses, { metadata, spec: { defaults: { ttl: '24h' } } })
   const trusted = { as: 'blue', changeSpec: (spec) => ({ ...spec, isolation: { profile: 'trusted' } }) }
   await interruptRestore(trusted)
   await assert.rejects(restore({ as: 'blue' }), /unfinished copy with another spec \(spec\.isolation\)$/)
@@ -219,15 +221,19 @@ test('restoreBackup warns that the original name keeps the spec of an unfinished
   assert.match(notify.mock.calls[0].arguments[0], /warning: .* keeps the spec of an unfinished restore/)
 })
 
-test('restoreBackup repeats a finished restore with a changed spec only while the cluster has that spec', async () => {
+test('restoreBackup repeats a finished restore with a changed spec only while the cluster has those values', async () => {
   await using cleanup = new AsyncDisposableStack()
   const { host, restore, patch } = await startCluster(cleanup)
   await host.client.delete(resources.virtualclusters, 'red', at)
   await eventually('red is gone', async () => (await host.client.list(resources.virtualclusters)).items.length === 0)
   const restoreWithWeight = (weight) => restore({ changeSpec: (spec) => ({ ...spec, weight }) })
   await restoreWithWeight(2)
+  await patch({ spec: { paused: true } })
   assert.equal((await restoreWithWeight(2)).spec.weight, 2)
-  await assert.rejects(restoreWithWeight(3), /--set does not change/)
+  await assert.rejects(restoreWithWeight(3), {
+    message: /--set does not change .* \(spec\.weight\)$/,
+    hint: new RegExp(`"create red --upgrade --namespace ${at.namespace} --set`),
+  })
   await patch({ spec: { weight: 4 } })
   await assert.rejects(restoreWithWeight(2), /--set does not change/)
 })

@@ -37,6 +37,12 @@ export function createTicket(verb: 'backup' | 'restore', others: Ticket['annotat
   return { token, hash, annotations: { ...others, [TRANSFER_ANNOTATION]: `${verb}:${hash}` } }
 }
 
+/** Adds the namespace to suggested commands. It may come from a backup or from --all instead of the command line. */
+export const scopeHints = (host: Host, namespace: string): Host => ({
+  ...host,
+  again: (words, without) => host.again(without ? words : `${words} --namespace ${namespace}`, 'namespace'),
+})
+
 export const isRestoreRequested = ({ metadata }: VirtualCluster): boolean =>
   metadata.annotations?.[TRANSFER_ANNOTATION]?.startsWith('restore:') === true
 

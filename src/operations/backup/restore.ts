@@ -17,7 +17,7 @@ import { printAuditWarning } from '../audit-notes.ts'
 import { printExpiryNotice } from '../expiry.ts'
 import { formatCount } from '../plural.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
-import { connectToBackupServer, createTicket, isBrokenConnection, type Ticket } from './client.ts'
+import { connectToBackupServer, createTicket, isBrokenConnection, scopeHints, type Ticket } from './client.ts'
 import { printInitNotes } from './init-notes.ts'
 import { selectEachAt } from './point-in-time.ts'
 import { readSummaries, type Summary } from './summary.ts'
@@ -110,12 +110,13 @@ export interface RestoreSettings {
 
 /** Returns the VirtualCluster once it has the data. @throws CliError */
 export async function restoreBackup(
-  host: Host,
+  unscoped: Host,
   { head, index, objects, claims, strayKeys, oversizedKeys, file, alone }: SelectedBackup,
   settings: RestoreSettings,
 ): Promise<VirtualCluster> {
   const from = head.virtualCluster
   const { as: name = from.name, namespace = from.namespace, newVolumes = false, timeoutSeconds } = settings
+  const host = scopeHints(unscoped, namespace)
   const copy = name !== from.name || namespace !== from.namespace
   const own = createTicket(
     'restore',
@@ -187,7 +188,7 @@ export async function restoreBackup(
   printAuditWarning(host, now)
   if (target.created && !copy)
     host.notify(
-      `note: the kubeconfigs from the time of the backup are valid, even if they were revoked since; to revoke them, run "${host.again(`rotate-credentials ${namespace}/${name}`)}"`,
+      `note: the kubeconfigs from the time of the backup are valid, even if they were revoked since; to revoke them, run "${host.again(`rotate-credentials ${name}`)}"`,
     )
   if (target.created && !copy && claims > 0 && !newVolumes)
     host.notify(

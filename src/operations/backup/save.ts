@@ -15,6 +15,7 @@ import {
   hasData,
   isBrokenConnection,
   isRestoreRequested,
+  scopeHints,
 } from './client.ts'
 import { FitCheck } from './fit.ts'
 import { writeChunk } from './output-file.ts'
@@ -119,7 +120,7 @@ export async function saveAll(host: Host, objects: readonly VirtualCluster[], ou
       // Without a manager, every further cluster would use up the timeout too.
       if (failed.at(-1)?.code === exitCodes.timeout && (await checkManagerLease(host.client)) !== undefined)
         throw new CliError('no manager is running', exitCodes.timeout, 'Start the manager, and run the command again.')
-      await saveBackup(host, object, out, timeoutSeconds, progress)
+      await saveBackup(scopeHints(host, object.metadata.namespace!), object, out, timeoutSeconds, progress)
     } catch (error) {
       const { name = '', namespace = '' } = object.metadata
       const { message, code, hint } = toCliError(error)

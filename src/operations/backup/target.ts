@@ -4,9 +4,9 @@ import type { BackupHeader } from '../../cluster/backup/format.ts'
 import { digestJson } from '../../machinery/json-digest.ts'
 import { isReason } from '../../machinery/status.ts'
 import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.ts'
-import { selectFields } from '../../manager/api/fields.ts'
+import { listFields, selectFields } from '../../manager/api/fields.ts'
 import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { diffObjects } from '../../syncer/explain/differences.ts'
+import { diffObjects, type Difference } from '../../syncer/explain/differences.ts'
 import { CliError, exitCodes, isUnserved } from '../errors.ts'
 import { recreateOnHost } from '../new-cluster.ts'
 import { undoCreation } from '../undo-creation.ts'
@@ -18,6 +18,8 @@ import { sha256Hex } from '../../manager/backup/server.ts'
 
 /** The hash of the spec with which a restore has created the VirtualCluster, before the host added its defaults. */
 const SPEC_HASH_ANNOTATION = 'tenantry.dev/restored-spec'
+/** The manager writes these into a new VirtualCluster that omits them. */
+const CLASS_SUPPLIED_PATHS = new Set(['className', ...listFields('class', 'creation')].map((field) => `spec.${field}`))
 const NEVER_REPLACES_HINT =
   'A copy never replaces a virtual cluster. Choose another name, or delete the existing one first.'
 
@@ -107,38 +109,51 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
     existing.status?.endpoint === undefined &&
     (isRestoreRequested(existing) || readIncident(existing.status) === 'Restoring')
   if (copy && !isWaiting) throw createExistsError(existing)
-  const specHash = existing.metadata.annotations?.[SPEC_HASH_ANNOTATION]
-  // The hash of earlier releases depends on the order of keys.
-  const ownHashes = [digestJson(wanted.spec), sha256Hex(JSON.stringify(wanted.spec))]
-  const changed = listChangedFields(existing, wanted)
-  // A finished restore may be repeated too, unless the spec was edited since.
-  const isRetry = ownHashes.includes(specHash ?? '') && (isWaiting || changed.length === 0)
-  // The other spec may have weaker isolation. Earlier releases recorded no hash.
-  const hasOtherSpec = isWaiting && specHash !== undefined && !isRetry
-  if (hasOtherSpec && (copy || request.changeSpec !== undefined))
-    throw new CliError(
-      `virtual cluster "${name}" already exists as an unfinished ${copy ? 'copy' : 'restore'} with another spec${changed.length > 0 ? ` (${changed.join(', ')})` : ''}`,
-      exitCodes.failed,
-      copy
-        ? `Repeat that restore with its file and its --set flags, choose another name, or run "${host.again(`delete ${namespace}/${name}`)}" first.`
-        : 'Repeat that restore with its file and its --set flags.',
-    )
-  if (request.changeSpec !== undefined && !isRetry)
-    throw new CliError(
-      `--set does not change virtual cluster "${name}", which already exists`,
-      exitCodes.failed,
-      `Change it with "${host.again(`create ${name} --upgrade`)} --set …", and restore without --set.`,
-    )
-  if (hasOtherSpec)
-    host.notify(
-      `warning: virtual cluster "${name}" keeps the spec of an unfinished restore, which differs from that of this backup; check it with "${host.again(`status ${namespace}/${name}`)}"`,
-    )
+  checkExistingSpec(host, request, existing, isWaiting)
   return { object: existing, created: false, undo: () => cancel(existing, isWaiting) }
 }
 
-const listChangedFields = (existing: VirtualCluster, wanted: VirtualCluster): string[] => [
-  ...new Set(diffObjects(selectOwnSpec(existing), wanted.spec, 'spec').map(({ path }) => path)),
-]
+/** A restore keeps the spec of an existing cluster. @throws CliError if the request needs another one */
+function checkExistingSpec(host: Host, request: RestoreRequest, existing: VirtualCluster, isWaiting: boolean): void {
+  const { name, copy, changeSpec } = request
+  const wanted = buildVirtualCluster(request).spec
+  const actual = selectOwnSpec(existing)
+  const specHash = existing.metadata.annotations?.[SPEC_HASH_ANNOTATION]
+  // The hash of earlier releases depends on the order of keys.
+  const isRepeated = [digestJson(wanted), sha256Hex(JSON.stringify(wanted))].includes(specHash ?? '')
+  if (isWaiting && isRepeated) return
+  // The other spec may have weaker isolation. Earlier releases recorded no hash.
+  const hasOtherSpec = isWaiting && specHash !== undefined
+  if (hasOtherSpec && (copy || changeSpec !== undefined)) {
+    const differences = diffObjects(actual, wanted, 'spec').filter(
+      ({ path, to }) => to !== undefined || !CLASS_SUPPLIED_PATHS.has(path),
+    )
+    throw new CliError(
+      `virtual cluster "${name}" already exists as an unfinished ${copy ? 'copy' : 'restore'} with another spec${formatPaths(differences)}`,
+      exitCodes.failed,
+      copy
+        ? `Repeat that restore with its file and its --set flags, choose another name, or run "${host.again(`delete ${name}`)}" first.`
+        : 'Repeat that restore with its file and its --set flags.',
+    )
+  }
+  if (hasOtherSpec)
+    host.notify(
+      `warning: virtual cluster "${name}" keeps the spec of an unfinished restore, which differs from that of this backup; check it with "${host.again(`status ${name}`)}"`,
+    )
+  if (changeSpec === undefined) return
+  const changes = diffObjects(actual, changeSpec(structuredClone(actual)), 'spec')
+  if (!isRepeated || changes.length > 0)
+    throw new CliError(
+      `--set does not change virtual cluster "${name}", which already exists${formatPaths(changes)}`,
+      exitCodes.failed,
+      changes.length === 0
+        ? 'It has these values already, so restore without --set.'
+        : `Change it with "${host.again(`create ${name} --upgrade`)} --set …", and restore without --set.`,
+    )
+}
+
+const formatPaths = (differences: readonly Difference[]): string =>
+  differences.length === 0 ? '' : ` (${[...new Set(differences.map(({ path }) => path))].join(', ')})`
 
 /** A copy drops the labels and annotations, so that tools of the original ignore it. */
 function buildVirtualCluster({
