@@ -19,6 +19,8 @@ after(() => rmSync(directory, { recursive: true, force: true }))
 
 /** Acknowledged writes. */
 const UNDER_WAY = 150
+/** The keys of a round are checked for this many further rounds. One round in this many keeps its keys to the end. */
+const KEPT_ROUNDS = 25
 
 interface Acknowledged {
   readonly step: number
@@ -69,6 +71,14 @@ function checkKey(key: string, entry: Entry | undefined, acknowledged: Acknowled
   assert.equal(entry.bytes.toString(), valueOf(key, step, entry.revision), now)
 }
 
+/** Every round loads the whole store twice, so keeping all keys would make the duration quadratic. */
+async function deleteOldKeys(range: Range, round: number): Promise<void> {
+  if (round < KEPT_ROUNDS || round % KEPT_ROUNDS === 0) return
+  const keys = Array.from({ length: writersOfRange }, (_, writer) => keyOf(round - KEPT_ROUNDS, writer))
+  const entries = keys.flatMap((key) => range.get(key) ?? [])
+  await Promise.all(entries.map(({ key, bytes }) => range.write([{ type: 'delete', key, encode: () => ({ bytes }) }])))
+}
+
 async function checkKills(location: string, afterKill?: (round: number) => Promise<void>): Promise<void> {
   const before = new Map<string, { readonly revision: number; readonly entries: readonly Entry[] }>()
   let writes = 0
@@ -93,6 +103,7 @@ async function checkKills(location: string, afterKill?: (round: number) => Promi
         writes += (acknowledged?.step ?? -1) + 1
       }
       assert.equal(range.count(''), known + found, `${id} has keys that nobody wrote`)
+      await deleteOldKeys(range, round)
       before.set(id, { revision: range.revision, entries: range.list('').entries })
     }
     await store.close()
