@@ -19,13 +19,25 @@ export async function checkManagerLease(host: Client, now = Date.now()): Promise
   return `no manager has been running since ${new Date(last).toISOString()} (${humanDuration(now - last)}): the status is stale, and nothing is created or deleted until a manager runs`
 }
 
+/** Explains a timeout, which is itself a sign of a stopped manager. It therefore allows for no clock skew. */
+export async function findLeaseExpiry(
+  host: Client,
+  signal: AbortSignal,
+  now = Date.now(),
+): Promise<string | undefined> {
+  const items = await listLeases(host, signal)
+  const last = Math.max(...items.map(getRenewTime))
+  if (!Number.isFinite(last) || items.some((lease) => isLeaseActive(lease, now + CLOCK_SKEW_MS))) return undefined
+  return `no manager has renewed its Lease since ${new Date(last).toISOString()}`
+}
+
 /** Returns none if the user may not list Leases. */
 export async function listActiveLeases(host: Client, now = Date.now()): Promise<Lease[]> {
   return (await listLeases(host)).filter((lease) => isLeaseActive(lease, now))
 }
 
-async function listLeases(host: Client): Promise<readonly Lease[]> {
-  const query = { fieldSelector: `metadata.name=${MANAGER_LEASE_NAME}` }
+async function listLeases(host: Client, signal?: AbortSignal): Promise<readonly Lease[]> {
+  const query = { fieldSelector: `metadata.name=${MANAGER_LEASE_NAME}`, ...(signal && { signal }) }
   return (await host.list<Lease>(resources.leases, query).catch(() => ({ items: [] }))).items
 }
 

@@ -10,6 +10,7 @@ import { acceptsRequests } from '../manager/api/lifecycle.ts'
 import { readKubeconfigSecret, type AdminKubeconfigs } from '../manager/api/admin-kubeconfigs.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, isUnserved } from './errors.ts'
+import { findLeaseExpiry } from './manager-liveness.ts'
 import { findStatusRejection, LOOKUP_TIMEOUT_MS } from './rejected-status.ts'
 
 export const DEFAULT_NAMESPACE = DEFAULT_INSTALLATION_NAMESPACE
@@ -131,11 +132,14 @@ export async function waitFor<T>(
       timers.push(setTimeout(printReason, NOTICE_DELAY_MS))
       const late = async (): Promise<void> => {
         const object = informer.get(namespace, name)
-        const [outage, rejection] = await Promise.all([
+        const [outage, expiry, rejection] = await Promise.all([
           findOutage(host.client, namespace, name),
+          // A status outlives the manager that wrote it.
+          object?.status?.phase && findLeaseExpiry(host.client, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)),
           object && findStatusRejection(host.client, object),
         ])
-        const message = `timed out after ${seconds} s waiting for ${subject}: ${outage ?? rejection ?? why()}`
+        const causes = [outage ?? rejection ?? why(), expiry].filter(Boolean).join('; ')
+        const message = `timed out after ${seconds} s waiting for ${subject}: ${causes}`
         reject(new CliError(message, exitCodes.timeout, `See "${host.again(`status ${name}`)}" for details.`))
       }
       timers.push(setTimeout(() => void late(), getRemainingMs(startedAt, seconds)))
