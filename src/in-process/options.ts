@@ -90,7 +90,7 @@ export interface StoredBackup {
 
 /** Of several scheduled backups, the newest is restored. */
 export interface RestoreOptions extends BackupLocation {
-  /** Selects one virtual cluster of a file that has several. */
+  /** Selects one virtual cluster of a file that has several: `NAME` or `NAMESPACE/NAME`. */
   readonly name?: string
   /** Restores a copy with this name and new keys. @default the cluster of the recorded name is replaced or created */
   readonly as?: string

@@ -243,8 +243,18 @@ test('saveAll waits for only one cluster if no manager is running', async () => 
   const { host, user, stopManager } = await startCluster(cleanup)
   await stopManager()
   const failed = await saveAll(user, [await host.get('red'), await host.create('blue')], new PassThrough(), 1)
-  assert.match(failed[0].message, /"red".*timed out/)
+  assert.match(failed[0].message, /"red".*timed out.*; no manager has renewed its Lease since/)
   assert.match(failed[1].message, /"blue".*: no manager is running$/)
+})
+
+test('restoreBackup does not refer to a copy that it has deleted after a timeout', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { restore, stopManager } = await startCluster(cleanup)
+  await stopManager()
+  await assert.rejects(restore({ as: 'blue', timeoutSeconds: 1 }), {
+    code: 4,
+    hint: /^The empty virtual cluster was deleted/,
+  })
 })
 
 test('saveAll continues after a timeout while a manager is running', async (t) => {
@@ -268,7 +278,10 @@ test('restoreBackup reports that a copy is paused', async (t) => {
   const { user, restore } = await startCluster(cleanup)
   const notify = t.mock.method(user, 'notify')
   await restore({ as: 'blue', changeSpec: (spec) => ({ ...spec, paused: true }) })
-  assert.match(notify.mock.calls.map((call) => call.arguments[0]).join('\n'), /"blue" is paused and is a copy of "red"/)
+  assert.match(
+    notify.mock.calls.map((call) => call.arguments[0]).join('\n'),
+    /"blue" in namespace "tenantry" is paused and is a copy of "red"/,
+  )
 })
 
 test('saveBackup explains a manager that has stopped after announcing its endpoint', async () => {

@@ -28,7 +28,11 @@ export const command: Command = {
   usage: 'restore FILE|DIR|s3://URL [NAME …] [--at TIME] [--as NAME]',
   options: {
     ...hostOptions,
-    namespace: { ...hostOptions['namespace']!, default: 'the namespace recorded in the backup' },
+    namespace: {
+      ...hostOptions['namespace']!,
+      description: 'namespace to restore into; clusters from other namespaces become copies',
+      default: 'the namespace recorded in the backup',
+    },
     at: {
       type: 'string',
       value: 'TIME',
@@ -94,7 +98,8 @@ export const command: Command = {
     }
     const { selection } = spool
     // In a directory, the file name has decided. The time in the header is slightly later.
-    const wanted = await selectBackups(spool.path, file, names, options.as, selection ? undefined : settings.at)
+    const at = selection ? undefined : settings.at
+    const wanted = await selectBackups(spool.path, file, names, { as: options.as, namespace, at })
     if (selection?.hasOtherData === true && names.length === 0)
       for (const { head } of wanted) requireOwnDirectory(file.includes('://') ? file : resolve(file), head)
     await using host = await openHost(input)

@@ -19,7 +19,7 @@ import { formatCount } from '../plural.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, createTicket, isBrokenConnection, scopeHints, type Ticket } from './client.ts'
 import { printInitNotes } from './init-notes.ts'
-import { selectEachAt } from './point-in-time.ts'
+import { selectByName, type SelectionOptions } from './selection.ts'
 import { readSummaries, type Summary } from './summary.ts'
 import { prepareTarget, requireNoData, type Target } from './target.ts'
 import { isServingPreviousSpec } from '../../manager/api/lifecycle.ts'
@@ -44,15 +44,13 @@ export interface SelectedBackup extends Summary {
  * Verifies the file.
  * @param label names it in messages
  * @param names none selects all backups
- * @param at selects only the newest backup of each cluster up to this time
  * @throws CliError
  */
 export async function selectBackups(
   file: string,
   label: string,
   names: readonly string[],
-  as?: string,
-  at?: number,
+  options: SelectionOptions = {},
 ): Promise<SelectedBackup[]> {
   const found = await readSummaries(createReadStream(file)).catch((error: unknown) => {
     throw error instanceof BackupError
@@ -60,25 +58,7 @@ export async function selectBackups(
       : error
   })
   const all = found.map((one, index) => ({ ...one, index, file, alone: found.length === 1 }))
-  const has = all.map(({ head }) => head.virtualCluster.name)
-  const isNamed = ({ head: { virtualCluster } }: SelectedBackup, word: string): boolean =>
-    word === virtualCluster.name || word === `${virtualCluster.namespace}/${virtualCluster.name}`
-  const missing = names.find((name) => !all.some((one) => isNamed(one, name)))
-  if (missing !== undefined)
-    throw new CliError(
-      `the backup has no virtual cluster "${missing}"`,
-      exitCodes.notFound,
-      `It contains ${has.join(', ')}.`,
-    )
-  const named = names.length === 0 ? all : all.filter((one) => names.some((name) => isNamed(one, name)))
-  const wanted = at === undefined ? named : selectEachAt(named, at)
-  if (as !== undefined && wanted.length > 1)
-    throw new CliError(
-      '--as requires exactly one virtual cluster',
-      exitCodes.usage,
-      `Name one after the file: ${has.join(', ')}.`,
-    )
-  return wanted
+  return selectByName(all, names, options)
 }
 
 /** Warns if the name of the saved cluster now belongs to another one, which may have no backup of its own yet. */
@@ -155,7 +135,8 @@ export async function restoreBackup(
     await server.put(bytes, newVolumes)
     stage = 'uploaded'
   } catch (error) {
-    if (await target?.undo().catch(() => false)) stage = 'requesting'
+    const isDeleted = await target?.undo().catch(() => false)
+    if (isDeleted) stage = 'requesting'
     reportOutcome(error)
     if (oversizedKeys.length > skipped.size)
       host.notify('note: "tenantry restore --skip-oversized" leaves out the objects that are too large')
@@ -166,16 +147,21 @@ export async function restoreBackup(
           : `note: the backup must fit the current spec of virtual cluster "${name}"; change it with "${host.again(`create ${name} --upgrade`)} --set …"`,
       )
     const cause = isBrokenConnection(error) ? ': the connection to the manager failed' : ''
-    throw toCliError(error, `cannot restore virtual cluster "${name}"${cause}`)
+    const failure = toCliError(error, `cannot restore virtual cluster "${name}"${cause}`)
+    // The hint of a timeout refers to the cluster's status.
+    if (isDeleted && failure.code === exitCodes.timeout)
+      throw new CliError(failure.message, failure.code, 'The empty virtual cluster was deleted.')
+    throw failure
   }
   const now = await waitUntilRestored(host, target.object, own, timeoutSeconds).catch((error: unknown) => {
     reportOutcome(error)
     throw error
   })
   notice.dispose()
+  const source = namespace === from.namespace ? from.name : `${from.namespace}/${from.name}`
   const state = now.status?.phase === 'Paused' ? 'is paused and ' : ''
   host.notify(
-    `virtual cluster "${name}" ${state}${copy ? `is a copy of "${from.name}"` : 'was restored to its state'} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${formatCount(objects - skipped.union(new Set(strayKeys)).size, 'object')}`,
+    `virtual cluster "${name}" in namespace "${namespace}" ${state}${copy ? `is a copy of "${source}"` : 'was restored to its state'} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${formatCount(objects - skipped.union(new Set(strayKeys)).size, 'object')}`,
   )
   for (const key of strayKeys)
     host.notify(

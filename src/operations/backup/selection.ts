@@ -1,0 +1,73 @@
+/** Decides which backups of a file a restore applies. A restore deletes newer objects, so it never guesses. Pure. */
+import type { BackupHeader } from '../../cluster/backup/format.ts'
+import { CliError, exitCodes } from '../errors.ts'
+import { selectEachAt } from './point-in-time.ts'
+
+interface Backup {
+  readonly head: BackupHeader
+}
+
+export interface SelectionOptions {
+  /** The name of the copy. */
+  readonly as?: string | undefined
+  /** The namespace to restore into. Without `as`, it also decides among saved clusters of one name. */
+  readonly namespace?: string | undefined
+  /** Selects only the newest backup of each cluster up to this time, in milliseconds since the epoch. */
+  readonly at?: number | undefined
+}
+
+const getName = ({ head }: Backup): string => head.virtualCluster.name
+const getQualifiedName = ({ head: { virtualCluster } }: Backup): string =>
+  `${virtualCluster.namespace}/${virtualCluster.name}`
+/** A concatenated file can have several backups of one cluster. */
+const listClusters = (backups: readonly Backup[]): string[] => [...new Set(backups.map(getQualifiedName))]
+
+/** @param names `NAME` or `NAMESPACE/NAME`; none selects all backups @throws CliError */
+export function selectByName<T extends Backup>(
+  all: readonly T[],
+  names: readonly string[],
+  { as, namespace, at }: SelectionOptions,
+): T[] {
+  const clusters = new Set(names.map((name) => resolveName(all, name, as === undefined ? namespace : undefined)))
+  const named = all.filter((backup) => names.length === 0 || clusters.has(getQualifiedName(backup)))
+  const wanted = at === undefined ? named : selectEachAt(named, at)
+  if (as !== undefined && wanted.length > 1)
+    throw new CliError(
+      '--as requires exactly one virtual cluster',
+      exitCodes.usage,
+      listClusters(wanted).length > 1
+        ? `Name one after the file: ${listClusters(wanted).join(', ')}.`
+        : 'Select one of its backups with --at.',
+    )
+  if (namespace !== undefined) requireDistinctNames(wanted, namespace)
+  return wanted
+}
+
+/** Returns `NAMESPACE/NAME`. @throws CliError */
+function resolveName(all: readonly Backup[], name: string, namespace: string | undefined): string {
+  const matches = listClusters(all.filter((backup) => name === getName(backup) || name === getQualifiedName(backup)))
+  if (matches.length === 0)
+    throw new CliError(
+      `the backup has no virtual cluster "${name}"`,
+      exitCodes.notFound,
+      `It contains ${listClusters(all).join(', ')}.`,
+    )
+  if (matches.length === 1) return matches[0]!
+  if (namespace !== undefined && matches.includes(`${namespace}/${name}`)) return `${namespace}/${name}`
+  throw new CliError(
+    `the backup has several virtual clusters named "${name}"`,
+    exitCodes.usage,
+    `Name one with its namespace: ${matches.join(', ')}.`,
+  )
+}
+
+/** @throws CliError */
+function requireDistinctNames(backups: readonly Backup[], namespace: string): void {
+  for (const clusters of Map.groupBy(backups, getName).values().map(listClusters))
+    if (clusters.length > 1)
+      throw new CliError(
+        `--namespace ${namespace} would restore ${clusters.join(', ')} to the same virtual cluster`,
+        exitCodes.usage,
+        'Name only one of them after the file, or remove --namespace to restore each into its own namespace.',
+      )
+}
