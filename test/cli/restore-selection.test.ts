@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { after, before, beforeEach, suite, test } from 'node:test'
 import { ignoreNotFound, ignoreReasons } from '../../src/client/errors.ts'
 import { resources } from '../../src/client/resources.ts'
@@ -73,4 +73,12 @@ suite('restore of a file that has one name in two namespaces', () => {
       assert.deepEqual(await listRolledBack(), expected)
       assert.deepEqual(stderr.match(/(?<=in namespace ")\w+(?=" was restored)/g), expected)
     })
+
+  test('applies only the newest backup of a cluster in a concatenated file', async () => {
+    assert.equal((await run(`backup pay/app -o ${host.path('new.backup')}`)).code, 0)
+    const files = ['new.backup', 'all.backup'].map((name) => readFileSync(host.path(name)))
+    writeFileSync(host.path('both.backup'), Buffer.concat(files))
+    assert.equal((await run(`restore ${host.path('both.backup')}`)).code, 0)
+    assert.deepEqual(await listRolledBack(), ['tenantry'])
+  })
 })

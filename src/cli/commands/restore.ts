@@ -38,7 +38,7 @@ export const command: Command = {
       value: 'TIME',
       description: 'use the newest backup at or before this time: 10m for ten minutes ago, or 2026-03-10T14:30:00Z',
     },
-    as: { type: 'string', value: 'NAME', description: 'restore as a copy with this name and new keys' },
+    as: { type: 'string', value: 'NAME', description: 'name to restore to; another name makes a copy with new keys' },
     'new-volumes': {
       type: 'boolean',
       description: 'provision empty volumes for claims whose volumes are missing on the host',

@@ -43,7 +43,7 @@ export interface SelectedBackup extends Summary {
 /**
  * Verifies the file.
  * @param label names it in messages
- * @param names none selects all backups
+ * @param names none selects all clusters
  * @throws CliError
  */
 export async function selectBackups(

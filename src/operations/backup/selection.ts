@@ -12,7 +12,7 @@ export interface SelectionOptions {
   readonly as?: string | undefined
   /** The namespace to restore into. Without `as`, it also decides among saved clusters of one name. */
   readonly namespace?: string | undefined
-  /** Selects only the newest backup of each cluster up to this time, in milliseconds since the epoch. */
+  /** Ignores the backups after this time, in milliseconds since the epoch. */
   readonly at?: number | undefined
 }
 
@@ -22,7 +22,11 @@ const getQualifiedName = ({ head: { virtualCluster } }: Backup): string =>
 /** A concatenated file can have several backups of one cluster. */
 const listClusters = (backups: readonly Backup[]): string[] => [...new Set(backups.map(getQualifiedName))]
 
-/** @param names `NAME` or `NAMESPACE/NAME`; none selects all backups @throws CliError */
+/**
+ * Returns the newest backup of each named cluster.
+ * @param names `NAME` or `NAMESPACE/NAME`; none selects all clusters
+ * @throws CliError
+ */
 export function selectByName<T extends Backup>(
   all: readonly T[],
   names: readonly string[],
@@ -30,17 +34,20 @@ export function selectByName<T extends Backup>(
 ): T[] {
   const clusters = new Set(names.map((name) => resolveName(all, name, as === undefined ? namespace : undefined)))
   const named = all.filter((backup) => names.length === 0 || clusters.has(getQualifiedName(backup)))
-  const wanted = at === undefined ? named : selectEachAt(named, at)
+  const wanted = at === undefined ? selectNewest(named) : selectEachAt(named, at)
   if (as !== undefined && wanted.length > 1)
     throw new CliError(
       '--as requires exactly one virtual cluster',
       exitCodes.usage,
-      listClusters(wanted).length > 1
-        ? `Name one after the file: ${listClusters(wanted).join(', ')}.`
-        : 'Select one of its backups with --at.',
+      `Name one after the file: ${listClusters(wanted).join(', ')}.`,
     )
   if (namespace !== undefined) requireDistinctNames(wanted, namespace)
   return wanted
+}
+
+function selectNewest<T extends Backup>(backups: readonly T[]): T[] {
+  const compareTimes = (a: T, b: T): number => Date.parse(a.head.taken) - Date.parse(b.head.taken)
+  return [...Map.groupBy(backups, getQualifiedName).values()].map((own) => own.toSorted(compareTimes).at(-1)!)
 }
 
 /** Returns `NAMESPACE/NAME`. @throws CliError */
