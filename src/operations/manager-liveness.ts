@@ -19,10 +19,10 @@ export async function checkManagerLease(host: Client, now = Date.now()): Promise
   return `no manager has been running since ${new Date(last).toISOString()} (${humanDuration(now - last)}): the status is stale, and nothing is created or deleted until a manager runs`
 }
 
-/** Explains a timeout, which is itself a sign of a stopped manager. It therefore allows for no clock skew. */
+/** Reports a crash earlier than {@link checkManagerLease}. It allows for no clock skew, so it suits only messages. */
 export async function findLeaseExpiry(
   host: Client,
-  signal: AbortSignal,
+  signal?: AbortSignal,
   now = Date.now(),
 ): Promise<string | undefined> {
   const items = await listLeases(host, signal)

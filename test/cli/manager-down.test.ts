@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
+import { resources } from '../../src/client/resources.ts'
 import { checkManagerLease } from '../../src/operations/manager-liveness.ts'
 import { ManagedHost } from '../support/managers.ts'
 import { Tenantry } from '../support/tenantry.ts'
@@ -46,5 +47,14 @@ suite('a host without a manager', () => {
       /timed out after 10 s waiting for virtual cluster "b": no manager has reconciled it yet\nSee "tenantry status b --kubeconfig \S+" for details\.\n$/,
     )
     assert.match((await cli.run(`status b --kubeconfig ${file}`)).stdout, /\nNo manager has reconciled it yet\.\n$/)
+  })
+
+  test('status warns of a Lease that has just expired', async () => {
+    const { items } = await host.client.list(resources.leases, { fieldSelector: 'metadata.name=tenantry-manager' })
+    const { name, namespace } = items[0].metadata
+    const renewTime = new Date(Date.now() - 2000).toISOString().replace('Z', '000Z')
+    const body = { spec: { holderIdentity: 'killed', leaseDurationSeconds: 1, renewTime } }
+    await host.client.patch(resources.leases, name, { type: 'merge', body }, { namespace })
+    assert.match((await cli.run(`status a --kubeconfig ${file}`)).stderr, /no manager has .*stale/)
   })
 })

@@ -18,7 +18,7 @@ import { openHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { print, printMessage, formatTable } from '../output.ts'
 import { formatCount } from '../../operations/plural.ts'
-import { checkManagerLease } from '../../operations/manager-liveness.ts'
+import { checkManagerLease, findLeaseExpiry } from '../../operations/manager-liveness.ts'
 import { findStatusRejection } from '../../operations/rejected-status.ts'
 import { getVirtualCluster } from '../../operations/virtual-clusters.ts'
 
@@ -80,7 +80,10 @@ export const command: Command = {
               ),
         ].join('\n'),
       )
-      const warning = (await checkManagerLease(host.client)) ?? (await checkStatus(host.client, object))
+      const warning =
+        (await checkManagerLease(host.client)) ??
+        (await checkStatus(host.client, object)) ??
+        (await findLeaseExpiry(host.client))?.concat(', so the status may be stale')
       if (warning !== undefined) printMessage(warning)
       printAuditWarning(host, object)
       return 0
