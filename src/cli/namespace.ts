@@ -13,23 +13,31 @@ import { isAllowed } from '../operations/access.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
 import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
 
-/** Returns the namespace of the virtual clusters that a command names. */
-export async function resolveNamespace({ client, connection }: OpenHost, input: Input): Promise<string> {
+/**
+ * Returns the namespace of the virtual clusters that a command names.
+ * @param formatOption returns the option that selects another namespace
+ */
+export async function resolveNamespace(
+  { client, connection }: OpenHost,
+  input: Input,
+  formatOption = (other: string): string => `-n ${other}`,
+): Promise<string> {
   const given = readNamespaceOption(input)
   if (given !== undefined) return given
   const { namespace = DEFAULT_NAMESPACE } = connection
-  if (namespace === DEFAULT_NAMESPACE || (await hasAccess(client, DEFAULT_NAMESPACE))) return DEFAULT_NAMESPACE
+  if (namespace === DEFAULT_NAMESPACE) return DEFAULT_NAMESPACE
+  if (await hasAccess(client, DEFAULT_NAMESPACE)) {
+    // kubectl would use the namespace of the context.
+    if (namespace !== 'default')
+      printMessage(
+        `using namespace "${DEFAULT_NAMESPACE}"; to use the namespace of the context, add ${formatOption(namespace)}`,
+      )
+    return DEFAULT_NAMESPACE
+  }
   printMessage(
     `using namespace "${namespace}" of the context: no permission for virtual clusters in "${DEFAULT_NAMESPACE}"`,
   )
   return namespace
-}
-
-/** kubectl would create an object in the namespace of the context, so a different choice is reported. */
-export function noteContextNamespace({ connection }: OpenHost, input: Input, chosen: string): void {
-  const { namespace = chosen } = connection
-  if (readString(input, 'namespace') !== undefined || namespace === chosen || namespace === 'default') return
-  printMessage(`using namespace "${chosen}"; to use the namespace of the context, add -n ${namespace}`)
 }
 
 /** Returns false only on an explicit denial, so that a failed review never redirects a command to another namespace. */

@@ -145,11 +145,12 @@ suite('on an embedded host', () => {
       const { code, stderr } = await cli.run(`${command} mine ${asAdmin}`)
       assert.equal(code, 3)
       assert.match(stderr, /It exists in namespace "dev"\. Select it with -n dev\./)
+      assert.match(stderr, /using namespace "tenantry"; to use the namespace of the context, add -n dev/)
     }
     assert.ok(await exists('dev', 'mine'))
     assert.match(
       (await cli.run(`explain pod/a --cluster mine ${asAdmin}`)).stderr,
-      /Select it with --cluster dev\/mine\./,
+      /add --cluster dev\/mine\n[^]*Select it with --cluster dev\/mine\./,
     )
     const { stderr } = await succeed(`create trial --dry-run=server ${asAdmin}`)
     assert.match(stderr, /using namespace "tenantry"; to use the namespace of the context, add -n dev/)

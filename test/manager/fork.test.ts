@@ -88,7 +88,7 @@ describe('tenantry fork', () => {
     const token = await readToken(source)
     assert.match(
       await succeed('fork source copy'),
-      /is a fork of "source" and is ready[^]*1 claim is empty; fork with --volumes/,
+      /in namespace "tenantry" is a fork of "source" and is ready[^]*1 claim is empty; fork with --volumes/,
     )
     const { spec } = await host.get('copy')
     assert.deepEqual([spec.weight, spec.expose, spec.from], [2, undefined, { name: 'source' }])

@@ -17,7 +17,7 @@ import { ttlOption } from '../flags/ttl.ts'
 import { openHost } from '../host.ts'
 import { acceptVersionOption, kubernetesVersionOption } from '../flags/kubernetes.ts'
 import { labelsOption } from '../flags/labels.ts'
-import { noteContextNamespace, resolveNamespace } from '../namespace.ts'
+import { resolveNamespace } from '../namespace.ts'
 import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
 import { print, printMessage } from '../output.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
@@ -173,7 +173,6 @@ export const command: Command = {
     const started = performance.now()
     await using host = await openHost(input)
     const namespace = await resolveNamespace(host, input)
-    noteContextNamespace(host, input, namespace)
     const object = markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace } })
     const isUpgrade = input.options['upgrade'] === true
     const options = { prunes: input.options['values'] !== undefined, dryRun: dryRun === 'server', seconds: timeout }

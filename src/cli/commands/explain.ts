@@ -125,8 +125,10 @@ async function resolveCluster(host: OpenHost, input: Input): Promise<VirtualClus
   const given = readString(input, 'cluster') ?? host.cluster
   try {
     if (given !== undefined) {
-      const { name, namespace = await resolveNamespace(host, input) } = parseClusterName(given)
-      return await getVirtualCluster(host, namespace, name, (other) => `--cluster ${other}/${name}`)
+      const { name, namespace: named } = parseClusterName(given)
+      const formatOption = (other: string): string => `--cluster ${other}/${name}`
+      const namespace = named ?? (await resolveNamespace(host, input, formatOption))
+      return await getVirtualCluster(host, namespace, name, formatOption)
     }
     const items = await listVirtualClusters(host, input)
     if (items.length === 1) return items[0]!

@@ -65,7 +65,7 @@ export const command: Command = {
       throw explainRejection(error, host, object)
     })
     if (input.options['no-wait'] === true) {
-      printMessage(`virtual cluster "${name}" created as a fork of "${sourceWord}"`)
+      printMessage(`virtual cluster "${name}" created in namespace "${namespace}" as a fork of "${sourceWord}"`)
       printAuditWarning(host, object)
       await printUnfinished(host, object, readString(input, 'output'))
       return exitCodes.ok
@@ -76,7 +76,7 @@ export const command: Command = {
     const { phase, endpoint } = fork.status!
     const state = phase === 'Paused' ? 'is paused' : `is ready at ${endpoint!}`
     printMessage(
-      `virtual cluster "${name}" is a fork of "${sourceWord}" and ${state} (${Math.round(performance.now() - started)} ms)`,
+      `virtual cluster "${name}" in namespace "${namespace}" is a fork of "${sourceWord}" and ${state} (${Math.round(performance.now() - started)} ms)`,
     )
     for (const line of await describeFork(host, fork, source)) printMessage(line)
     printExpiryNotice(host, fork)

@@ -24,7 +24,7 @@ import { planImport } from '../../operations/import/plan.ts'
 import { listAssumedClasses, predictObstacles } from '../../operations/import/preflight.ts'
 import type { Host } from '../../operations/virtual-clusters.ts'
 import { openSource, readSource } from '../../operations/import/source.ts'
-import { noteContextNamespace, resolveNamespace } from '../namespace.ts'
+import { resolveNamespace } from '../namespace.ts'
 import { print, printMessage } from '../output.ts'
 import { PredictedFailureError } from '../../operations/prediction.ts'
 import { formatCount } from '../../operations/plural.ts'
@@ -115,7 +115,6 @@ export const command: Command = {
 
     await using host = await openHost(input)
     const namespace = await resolveNamespace(host, input)
-    noteContextNamespace(host, input, namespace)
     // The source is read first, so that an unreadable source leaves nothing on the host.
     const inventory = await readInventory(source, options)
     if (inventory.failed.length > 0) {
