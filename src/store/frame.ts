@@ -1,6 +1,6 @@
 /**
  * Encodes rows for transfer between a durable store and its backend, many in one buffer. Cloning an object per row would
- * copy whole slabs of Node's buffer pool (`bench/store-layout.ts` measures this).
+ * copy whole slabs of Node's buffer pool.
  *
  * A row is, in little endian: keyspace u32, key length u32, value length i32 (or `tombstone` or `removed`), zero u32,
  * revision f64, created f64, key, value.

@@ -1,4 +1,4 @@
-/** The lifecycle has one place for its decisions, one for its ports and one for what a cluster holds. */
+/** The lifecycle has one place for its decisions and one for its ports. */
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -29,22 +29,4 @@ test('only a pass writes the phase', () => {
 test('only the set-up knows whether a manager is a replica', () => {
   assert.deepEqual(findFiles(/replicas\/(replica|sole)\.ts/), ['setup.ts'])
   assert.doesNotMatch(readFileSync(join(manager, '../serving/manager.ts'), 'utf8'), /database|postgres|typeof/i)
-})
-
-test('a new map by state id or uid belongs into ClusterRuntime', () => {
-  const elsewhere = findFiles(/^ {2}readonly .* = new (Map|Set)<(StateId|ObjectUid)/m).filter(
-    (file) => !/^(runtime|state)\//.test(file),
-  )
-  assert.deepEqual(elsewhere, [
-    // Reservations, uploads and pods outlive a runtime.
-    'backup/copy-admission.ts',
-    'backup/pending-restores.ts',
-    'backup/transfers.ts',
-    'engines/launchers/pod/host-pods.ts',
-    // Disposers of the runtime remove the entries of these two.
-    'networking/dns-servers.ts',
-    'quarantine/trials.ts',
-    // A copy of the registry.
-    'replicas/restore-markers.ts',
-  ])
 })

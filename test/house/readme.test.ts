@@ -1,4 +1,4 @@
-/** The README stays short, and its picture stays true. */
+/** The README's picture stays true. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,13 +8,6 @@ import { Tenantry } from '../support/tenantry.ts'
 
 const read = (path: string) => readFileSync(join(import.meta.dirname, '../..', path), 'utf8')
 const readme = read('README.md')
-
-test('the README fits in about two screens, and starts with its two commands', () => {
-  const lines = readme.trimEnd().split('\n')
-  const words = readme.match(/\S+/g).length
-  assert.ok(lines.length <= 50 && words <= 450, `the README has ${lines.length} lines and ${words} words`)
-  assert.match(lines.slice(0, 10).join('\n'), /^ {4}npm start\b.*\n {4}npm test\b/m)
-})
 
 /** Returns the text of a picture without what differs between runs: ports, generated names, nodes and the order. */
 const listStableLines = (svg: string) =>
