@@ -98,6 +98,8 @@ export interface RestoreOptions extends BackupLocation {
   readonly namespace?: string
   /** Provisions empty volumes for claims whose volumes are missing on the host. @default only for copies */
   readonly newVolumes?: boolean
+  /** Deletes the data of claims and snapshots that the backup lacks, unless their policy is `Retain`. @default it is retained */
+  readonly deleteNewerVolumes?: boolean
   /** Allows this Kubernetes version, such as `v1.34`, to get the data of a newer one. @default a downgrade is rejected */
   readonly acceptVersion?: string
   /** The file with the private key of age for an encrypted backup. */

@@ -57,6 +57,7 @@ export const RESTORE_OPTIONS = defineOptions<RestoreOptions, 'host'>({
   as: {},
   namespace: {},
   newVolumes: {},
+  deleteNewerVolumes: {},
   acceptVersion: {},
   identity: {},
 })

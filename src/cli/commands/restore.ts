@@ -44,6 +44,11 @@ export const command: Command = {
       description: 'provision empty volumes for claims whose volumes are missing on the host',
       default: 'only for copies',
     },
+    'delete-newer-volumes': {
+      type: 'boolean',
+      description: 'delete the data of claims and snapshots that the backup lacks, unless their policy is Retain',
+      default: 'the data is retained',
+    },
     set: {
       type: 'string',
       value: 'KEY=VALUE,…',
@@ -91,6 +96,7 @@ export const command: Command = {
       as: copies[0]?.name,
       namespace,
       newVolumes: input.options['new-volumes'] === true,
+      deleteNewerVolumes: input.options['delete-newer-volumes'] === true,
       changeSpec: input.options['set'] === undefined ? undefined : (saved: object) => applySetFlags(input, saved),
       acceptVersion: readVersion(input, 'accept-version'),
       skipOversized: input.options['skip-oversized'] === true,

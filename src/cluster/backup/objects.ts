@@ -13,6 +13,8 @@ export interface RestoreMode {
   readonly copy: boolean
   /** Whether claims get new volumes if the host does not have their saved ones. */
   readonly newVolumes: boolean
+  /** Whether volumes and snapshots that lose their owner follow their policy, instead of being retained. @default false */
+  readonly deleteNewerVolumes?: boolean
   /** Whether the cluster's current pods are running on the host. */
   readonly running: boolean
   /** Whether the host assigns the addresses of Services. @default false */

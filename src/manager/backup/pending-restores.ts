@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { randomBytes } from 'node:crypto'
 import type { RestoreSource } from '../../cluster/backup/restore.ts'
 import { toStateId, type StateId } from '../api/ids.ts'
+import type { VolumeOptions } from './server.ts'
 import { syncToDisk } from './storage/volume.ts'
 
 /** The subdirectory of the data directory. */
@@ -15,9 +16,17 @@ const ID_PATTERN = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 const KINDS = {
   same: { copy: false, newVolumes: false },
   'new-volumes': { copy: false, newVolumes: true },
+  'same-delete-newer': { copy: false, newVolumes: false, deleteNewerVolumes: true },
+  'new-volumes-delete-newer': { copy: false, newVolumes: true, deleteNewerVolumes: true },
   copy: { copy: true, newVolumes: true },
 } as const
 export type RestoreKind = keyof typeof KINDS
+
+export function chooseRestoreKind(isCopy: boolean, { newVolumes, deleteNewerVolumes }: VolumeOptions): RestoreKind {
+  if (isCopy) return 'copy'
+  const kind = newVolumes ? 'new-volumes' : 'same'
+  return deleteNewerVolumes ? `${kind}-delete-newer` : kind
+}
 
 export type PendingRestore = Omit<RestoreSource, 'running'> & { readonly kind: RestoreKind }
 

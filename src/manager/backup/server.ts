@@ -25,6 +25,14 @@ export interface BackupEndpoint {
   readonly machine: string
   /** Authenticates the manager to the client. See {@link computeSeal}. */
   readonly seal: string
+  /** Absent for a manager of an earlier release, whose restores delete the volumes that are newer than the backup. */
+  readonly retainsVolumes?: true
+}
+
+/** What the client of a restore has asked for. */
+export interface VolumeOptions {
+  readonly newVolumes: boolean
+  readonly deleteNewerVolumes: boolean
 }
 
 /**
@@ -44,7 +52,7 @@ export interface ExpectedTransfer {
   /** Streams the backup. @throws TransferError */
   download(): Promise<AsyncIterable<Uint8Array>>
   /** Accepts an uploaded backup. @throws TransferError, BackupError */
-  upload(file: AsyncIterable<Uint8Array>, newVolumes: boolean): Promise<void>
+  upload(file: AsyncIterable<Uint8Array>, volumes: VolumeOptions): Promise<void>
 }
 
 /** A rejection with the HTTP status code for the client. */
@@ -105,7 +113,7 @@ export class BackupServer {
     const server = await (this.#server ??= this.#open())
     const { port } = server.address() as AddressInfo
     const endpoint = { for: hash, port, ...(pod && { pod: `${pod.namespace}/${pod.name}` }), machine: hostname() }
-    return { ...endpoint, seal: computeSeal(endpoint, kubeconfigHash) }
+    return { ...endpoint, seal: computeSeal(endpoint, kubeconfigHash), retainsVolumes: true }
   }
 
   async #open(): Promise<Server> {
@@ -156,7 +164,10 @@ export class BackupServer {
       } else {
         // Validating the upload takes time, during which the connection is idle.
         request.once('end', () => request.socket.setTimeout(0))
-        await transfer.upload(request, request.headers['x-new-volumes'] === 'true')
+        await transfer.upload(request, {
+          newVolumes: request.headers['x-new-volumes'] === 'true',
+          deleteNewerVolumes: request.headers['x-delete-newer-volumes'] === 'true',
+        })
         response.writeHead(200).end()
       }
       this.#expected.delete(sha256Hex(token))

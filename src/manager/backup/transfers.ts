@@ -26,12 +26,18 @@ import {
 import { authorizeTransfer, ensureTransferSecret, readKubeconfigHash } from './authorization.ts'
 import { NoRoomError, type CopyAdmission, type CopyTarget } from './copy-admission.ts'
 import { checkSpaceWhileWriting } from './free-space.ts'
-import { PendingRestores, type PendingRestore, type RestoreKind } from './pending-restores.ts'
+import { chooseRestoreKind, PendingRestores, type PendingRestore, type RestoreKind } from './pending-restores.ts'
 import type { SharedUploads } from './shared-uploads.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
 import { recordOwnFields } from '../api/effective-spec.ts'
 import { revertUnappliedEdits } from '../api/spec-in-force.ts'
-import { BackupServer, TransferError, type BackupServerOptions, type ExpectedTransfer } from './server.ts'
+import {
+  BackupServer,
+  TransferError,
+  type BackupServerOptions,
+  type ExpectedTransfer,
+  type VolumeOptions,
+} from './server.ts'
 import { getUid, type StateId } from '../api/ids.ts'
 import { getQuarantineLevel, type QuarantineLevel } from '../api/quarantine.ts'
 import type { Trials } from '../quarantine/trials.ts'
@@ -240,7 +246,7 @@ export class Transfers {
           this.#begin(object, state.id, request.verb),
         ),
       download: () => this.#download(object, state),
-      upload: (file, newVolumes) => this.#upload(object, state.id, findTarget, file, newVolumes),
+      upload: (file, volumes) => this.#upload(object, state.id, findTarget, file, volumes),
     }
     if (request.verb === 'backup' && state.state === 'kept') await ensureTransferSecret(host, object)
     const endpoint = await this.#server.expect(request.hash, transfer, (await readKubeconfigHash(host, object)) ?? '')
@@ -358,7 +364,7 @@ export class Transfers {
     id: StateId,
     findTarget: () => Promise<RestoreTarget>,
     file: AsyncIterable<Uint8Array>,
-    newVolumes: boolean,
+    volumes: VolumeOptions,
   ) {
     using transfer = this.#follow(object, id, 'restore')
     const place = this.#pendingRestores.createUploadPath()
@@ -380,7 +386,7 @@ export class Transfers {
         transfer.isAccepted = true
         await this.#admitVersion(target.object, kubernetesVersion)
         await this.#annotate(object, RESTORING_ANNOTATION, randomUUID())
-        await this.#commit(id, isCopy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place, usage)
+        await this.#commit(id, chooseRestoreKind(isCopy, volumes), place, usage)
       } catch (error) {
         copies.release(id)
         throw error

@@ -9,7 +9,7 @@ import { json } from 'node:stream/consumers'
 import { resources } from '../../client/resources.ts'
 import { addAnnotations, replaceAnnotations } from '../../manager/api/annotations.ts'
 import { getDataVersion } from '../../manager/api/kubernetes.ts'
-import { sha256Hex, computeSeal, type BackupEndpoint } from '../../manager/backup/server.ts'
+import { sha256Hex, computeSeal, type BackupEndpoint, type VolumeOptions } from '../../manager/backup/server.ts'
 import {
   BACKUP_ENDPOINT_ANNOTATION,
   KUBECONFIG_KEY,
@@ -62,7 +62,9 @@ export async function cancelTransfer(host: Host, object: VirtualCluster, { annot
 export interface BackupConnection extends AsyncDisposable {
   /** Downloads a backup, which must begin within the timeout of the connection. */
   get(): Promise<IncomingMessage>
-  put(file: Readable, newVolumes: boolean): Promise<void>
+  /** Whether the manager retains the volumes that are newer than a backup. */
+  readonly retainsVolumes: boolean
+  put(file: Readable, volumes: VolumeOptions): Promise<void>
 }
 
 /** Requests a transfer with an annotation, and waits until the manager announces its endpoint. @throws CliError */
@@ -123,8 +125,10 @@ export async function connectToBackupServer(
       using _timer = setTimeout(expire, getRemainingMs(startedAt, seconds))
       return await checkResponse(await awaitResponse(outgoing))
     },
-    async put(file, newVolumes) {
-      const outgoing = request({ ...at, method: 'PUT', headers: { ...headers, 'x-new-volumes': String(newVolumes) } })
+    retainsVolumes: backupEndpoint.retainsVolumes === true,
+    async put(file, { newVolumes, deleteNewerVolumes }) {
+      const options = { 'x-new-volumes': String(newVolumes), 'x-delete-newer-volumes': String(deleteNewerVolumes) }
+      const outgoing = request({ ...at, method: 'PUT', headers: { ...headers, ...options } })
       const response = awaitResponse(outgoing)
       // The server may reject the request before the upload has finished.
       const sent = pipeline(file, outgoing).catch((error: unknown) => error)

@@ -79,6 +79,8 @@ export interface RestoreSettings {
   readonly newVolumes?: boolean | undefined
   /** The caller's name of `newVolumes`. @default '--new-volumes' */
   readonly newVolumesOption?: string
+  /** Lets the host delete the volumes and snapshots that are newer than the backup. @default they are retained */
+  readonly deleteNewerVolumes?: boolean | undefined
   /** Allows a downgrade, or a skipped minor version, to this Kubernetes version. */
   readonly acceptVersion?: string | undefined
   /** Changes the saved spec, from which the restore creates the VirtualCluster. */
@@ -129,10 +131,17 @@ export async function restoreBackup(
       },
     )
     if (copy) await requireNoData(host, namespace, name)
+    const deleteNewerVolumes = settings.deleteNewerVolumes === true
+    if (!server.retainsVolumes && !copy && !target.created && !deleteNewerVolumes)
+      throw new CliError(
+        'the manager is of an earlier release, which deletes the volumes and snapshots that are newer than the backup',
+        exitCodes.failed,
+        'Upgrade the manager with "tenantry install", or accept the deletion with --delete-newer-volumes.',
+      )
     const bytes =
       alone && skipped.size === 0 ? createReadStream(file) : compressBackup(readBackupLines(file, index, skipped))
     stage = copy ? 'filling' : 'uploading'
-    await server.put(bytes, newVolumes)
+    await server.put(bytes, { newVolumes, deleteNewerVolumes })
     stage = 'uploaded'
   } catch (error) {
     const isDeleted = await target?.undo().catch(() => false)
