@@ -1,4 +1,4 @@
-# Named parts, for .ci/run and .ci/full. A failed part does not stop the others.
+# Named parts, for .ci/run, .ci/full and .ci/long. A failed part does not stop the others.
 names=()
 declare -A commands
 results=()
@@ -54,6 +54,14 @@ run_part() {
   result=passed
   bash -o pipefail -c "${commands[$1]}" || { result=FAILED && failures+=("$1"); }
   results+=("$1: $result in $((SECONDS - started)) s")
+  if [[ ${TENANTRY_RECORD-} == true && $result == passed ]]; then record_duration "$1" $((SECONDS - started)); fi
+}
+
+# Replaces the line of one part in .ci/durations.txt: record_duration NAME SECONDS
+record_duration() {
+  local key="${0##*/} $1" others
+  others=$(grep -sv "^$key " .ci/durations.txt || true)
+  printf '%s\n' "$others" "$key $2" | sed '/^$/d' | LC_ALL=C sort -o .ci/durations.txt
 }
 
 # Prints the hash of the working tree, uncommitted changes included. The files that a run writes do not count.
@@ -81,7 +89,7 @@ resume_parts() {
       failures+=("$name")
       return
     fi
-    if [[ $result == passed ]]; then echo "${results[-1]} with seed $TENANTRY_SEED" >"$1/$tree/$name"; fi
+    if [[ $result == passed ]]; then echo "${results[-1]}${TENANTRY_SEED:+ with seed $TENANTRY_SEED}" >"$1/$tree/$name"; fi
   done
   for name in "${names[@]}"; do [[ -e $1/$tree/$name ]] || open+=("$name"); done
   results+=("parts that have not passed on tree $tree: ${open[*]:-none}")

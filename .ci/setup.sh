@@ -1,4 +1,4 @@
-# Installs what both .ci/run and .ci/full need, unless it is there, and creates the temporary folder $packed.
+# Installs what every tier of checks needs, unless it is there, and creates the temporary folder $packed.
 export CI=true
 .ci/packages
 node bin/run.js scripts/installed.ts

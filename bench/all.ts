@@ -4,20 +4,20 @@
  *
  * All sections run once, and then those with ratios run again. The figures are saved in figures.json after each section, and
  * an interrupted run continues, unless the sources or the machine have changed. A run whose control fails is not saved.
- * Neither that nor a missed goal stops the other sections, but the program fails at its end.
+ * That does not stop the other sections, but the program fails at its end. The page marks a missed goal.
  *
  * Usage: node bench/all.ts [--again] [SECTION …]     --again discards the saved figures of the sections
  */
-import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
-import { cpus, tmpdir, totalmem } from 'node:os'
+import { execFileSync } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { cpus, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { Figure } from './figure.ts'
 import { findFaults, isComplete, type Origin, type SectionRecord } from './page/record.ts'
 import { renderPage } from './page/render.ts'
 import { formatCommand, SECTIONS, type Section } from './page/sections.ts'
-import { MISSED_GOAL_EXIT_CODE } from './report.ts'
+import { runBenchmark } from './run.ts'
 
 /** Two runs, and one more in place of a rejected one. */
 const PASSES = 3
@@ -28,34 +28,20 @@ const { values: flags, positionals: titles } = parseArgs({
 })
 const root = join(import.meta.dirname, '..')
 const figuresFile = join(import.meta.dirname, 'figures.json')
-/** Processes run the published build, because the sources need much more memory for their translation. */
-const program = join(root, '.tests/program/bin/tenantry.js')
 const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim()
 
 /** Returns nothing if a command crashed or its figures cannot be trusted. */
-function measure({ commands }: Section): { figures: Figure[]; missed: string[] } | undefined {
-  using directory = mkdtempDisposableSync(join(tmpdir(), 'tenantry-figures-'))
-  const file = join(directory.path, 'figures')
-  const figures: Figure[] = []
-  const missed: string[] = []
+function measure({ commands }: Section): Figure[] | undefined {
+  const all: Figure[] = []
   for (const command of commands) {
     process.stdout.write(`\n${formatCommand(command)}\n`)
-    writeFileSync(file, '')
-    const { status, signal } = spawnSync(process.execPath, command.split(' '), {
-      cwd: root,
-      stdio: 'inherit',
-      env: { ...process.env, BENCH_FIGURES: file, TENANTRY_PROGRAM: program },
-    })
-    const lines = readFileSync(file, 'utf8').split('\n').filter(Boolean)
-    const own = lines.map((line) => JSON.parse(line) as Figure)
-    const hasEnded = status === 0 || status === MISSED_GOAL_EXIT_CODE
-    const faults = hasEnded ? findFaults(own) : [`it ended with ${signal ?? status}`]
+    const { figures, crash } = runBenchmark(root, command.split(' '))
+    const faults = crash === undefined ? findFaults(figures) : [`it ended with ${crash}`]
     for (const fault of faults) process.stderr.write(`the run of ${formatCommand(command)} is rejected: ${fault}\n`)
     if (faults.length > 0) return undefined
-    figures.push(...own)
-    if (status === MISSED_GOAL_EXIT_CODE) missed.push(formatCommand(command))
+    all.push(...figures)
   }
-  return { figures, missed }
+  return all
 }
 
 const unknown = titles.find((title) => !SECTIONS.some((section) => section.title === title))
@@ -77,16 +63,12 @@ for (let pass = 0; pass < PASSES; pass++) {
   for (const section of sections.filter((one) => !isDone(one))) {
     const run = measure(section)
     if (run === undefined) continue
-    const record = { ...origin, runs: [...(current.get(section.title)?.runs ?? []), run.figures], missed: run.missed }
+    const record = { ...origin, runs: [...(current.get(section.title)?.runs ?? []), run] }
     current.set(section.title, record)
     records[section.title] = record
     writeFileSync(figuresFile, `${JSON.stringify(records, undefined, 2)}\n`)
     writeFileSync(join(root, 'docs/reference/benchmarks.md'), renderPage(records))
   }
-}
-for (const command of sections.flatMap(({ title }) => current.get(title)?.missed ?? [])) {
-  process.stderr.write(`${command} missed a goal\n`)
-  process.exitCode = MISSED_GOAL_EXIT_CODE
 }
 for (const { title } of sections.filter((one) => !isDone(one))) {
   process.stderr.write(`the section "${title}" has too few accepted runs; run bench/all.ts again on an idle machine\n`)

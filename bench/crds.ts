@@ -5,7 +5,7 @@
  * Usage: node bench/crds.ts [--count 1000] [--only memory,sqlite,real] [--prof DIR]
  */
 import { parseArgs } from 'node:util'
-import { pause, percentile, report, readRss } from './report.ts'
+import { pause, percentile, publish, readRss } from './report.ts'
 import { build, startServer, type ServerKind } from './server/start.ts'
 import { Session } from '../test/support/session.ts'
 
@@ -218,7 +218,7 @@ const real = results.get('real')
 for (const [serverKind, figures] of results) {
   if (serverKind === 'real') continue
   for (const { of, what, unit, most } of LINES) {
-    report({
+    publish({
       name: `${what} (${serverKind})`,
       value: figures[of],
       unit,

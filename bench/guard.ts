@@ -1,6 +1,6 @@
 /**
  * Counts the writes to the store, and their bytes, that an API request, a virtual cluster and a synced pod cause. It fails
- * unless the counts are exactly those of guard.json. heap.ts compares the figures that vary between runs.
+ * unless the counts are exactly those of guard.json. heap.ts measures the figures that vary between runs.
  *
  * Usage: node bench/guard.ts [--accept]     --accept records the counts
  */

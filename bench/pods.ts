@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { createCluster, createVirtualCluster, type TestVirtualCluster } from '../src/index.ts'
 import { GREEDY_PARTS, QUIET_TENANTS, type GreedySetup } from './neighbours/greedy.ts'
 import { PodTarget, waitForServiceAccount } from './pod-target.ts'
-import { cpuSince, mean, pause, percentile, report } from './report.ts'
+import { cpuSince, mean, pause, percentile, publish, report } from './report.ts'
 
 async function tenants(count: number, prefix: string): Promise<TestVirtualCluster[]> {
   const names = Array.from({ length: count }, (_, i) => `${prefix}-${i}`)
@@ -56,6 +56,7 @@ async function steady(): Promise<void> {
   for (const place of places) await place.clear()
   await dispose(all)
   const comparison = `tenant mean ${mean(through).toFixed(1)} p99 ${percentile(through, 0.99).toFixed(1)} ms, host mean ${mean(alone).toFixed(1)} p99 ${percentile(alone, 0.99).toFixed(1)} ms`
+  publish({ name: 'steady 50 pods/s over 10 tenants: create → Running, mean', value: mean(through), unit: 'ms' })
   report({
     name: 'steady 50 pods/s over 10 tenants: added create → Running, mean',
     value: mean(through) - mean(alone),
@@ -99,20 +100,20 @@ async function burst(count: number, over: number): Promise<void> {
   for (const place of places) await place.clear()
   await dispose(all)
   const name = `burst of ${count} pods in ${over} ${over === 1 ? 'tenant' : 'tenants'}`
-  report({ name: `${name}: pods/s`, value: through.rate, unit: '/s', comparison: `host ${alone.rate.toFixed(0)}/s` })
-  report({
+  publish({ name: `${name}: pods/s`, value: through.rate, unit: '/s', comparison: `host ${alone.rate.toFixed(0)}/s` })
+  publish({
     name: `${name}: create → Running p50`,
     value: through.p50,
     unit: 'ms',
     comparison: `host ${alone.p50.toFixed(0)} ms`,
   })
-  report({
+  publish({
     name: `${name}: create → Running p99`,
     value: through.p99,
     unit: 'ms',
     comparison: `host ${alone.p99.toFixed(0)} ms`,
   })
-  report({
+  publish({
     name: `${name}: CPU time per pod`,
     value: through.cpu,
     unit: 'ms',

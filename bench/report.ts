@@ -1,9 +1,14 @@
 /** Shared benchmark helpers: percentiles, waiting, and printing results. */
 import { appendFileSync, readFileSync } from 'node:fs'
-import { getCostRatio, getCostRatios, getMedian, passesControl, type Comparison, type Figure } from './figure.ts'
-
-/** Node never exits with this code by itself, so `all.ts` can tell a missed goal from a crash. */
-export const MISSED_GOAL_EXIT_CODE = 2
+import {
+  CONTROL_PREFIX,
+  getCostRatio,
+  getCostRatios,
+  getMedian,
+  passesControl,
+  type Comparison,
+  type Figure,
+} from './figure.ts'
 
 export interface Result {
   readonly name: string
@@ -15,14 +20,14 @@ export interface Result {
   readonly comparison?: string
 }
 
-/** Reports a figure without a reference, and hands it to `all.ts` for the benchmark page. */
+/** Reports a figure without a reference, and hands it to `all.ts` or `regression.ts`. */
 export function publish(result: Result): void {
   report(result)
   const { name, unit, value, goal } = result
   save({ name, unit, values: [value], ...(goal?.sign === '<=' && { goal: goal.value }) })
 }
 
-/** Reports the cost ratio of the rounds of `interleave`, and hands them to `all.ts` for the benchmark page. */
+/** Reports the cost ratio of the rounds of `interleave`, and hands them to `all.ts` or `regression.ts`. */
 export function compare(comparison: Comparison): void {
   const { name, unit, values, references, goal } = comparison
   const medians = `${format(getMedian(values))} against ${format(getMedian(references))} ${unit}`
@@ -39,7 +44,13 @@ export function compare(comparison: Comparison): void {
 
 /** Reports a control: a case that ran twice in each round must agree with itself. */
 export function compareWithItself(what: string, unit: string, values: number[], references: number[]): void {
-  compare({ name: `Control: ${what}, against itself`, unit, values, references, control: { min: 0.85, max: 1 / 0.85 } })
+  compare({
+    name: `${CONTROL_PREFIX}${what}, against itself`,
+    unit,
+    values,
+    references,
+    control: { min: 0.85, max: 1 / 0.85 },
+  })
 }
 
 function save(figure: Figure): void {
@@ -47,9 +58,8 @@ function save(figure: Figure): void {
   if (file !== undefined) appendFileSync(file, `${JSON.stringify(figure)}\n`)
 }
 
-/** Prints a result. After a missed goal the benchmark continues, and exits with {@link MISSED_GOAL_EXIT_CODE}. */
+/** Prints a result. A missed goal fails nothing; regression.ts decides whether a figure is acceptable. */
 export function report(result: Result): void {
-  if (!meetsGoal(result)) process.exitCode ||= MISSED_GOAL_EXIT_CODE
   const { name, value, unit, goal, comparison } = result
   const verdict = goal === undefined ? '' : `  goal ${goal.sign} ${goal.value} ${meetsGoal(result) ? 'met' : 'MISSED'}`
   process.stdout.write(

@@ -27,5 +27,3 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - run: .ci/as-root .ci/run
-        env:
-          TENANTRY_BASE: ${{ github.event.pull_request.base.sha || 'HEAD~1' }}

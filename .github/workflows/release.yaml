@@ -13,6 +13,9 @@ jobs:
   gate:
     uses: ./.github/workflows/gate.yaml
 
+  full:
+    uses: ./.github/workflows/full.yaml
+
   # This job runs the code of dependencies, so it can neither sign nor publish. It restores no cache.
   build:
     runs-on: ubuntu-24.04
@@ -55,7 +58,7 @@ jobs:
           retention-days: 30
 
   publish:
-    needs: [gate, build, site]
+    needs: [gate, full, build, site]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release

@@ -9,6 +9,9 @@ permissions:
   contents: read
 
 jobs:
+  full:
+    uses: ./.github/workflows/full.yaml
+
   parts:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
@@ -19,10 +22,10 @@ jobs:
         with:
           persist-credentials: false
       - id: list
-        run: echo "names=$(.ci/full --list | jq --raw-input --null-input --compact-output '[inputs | split(" ")[0]]')" >> "$GITHUB_OUTPUT"
+        run: echo "names=$(.ci/long --list | jq --raw-input --null-input --compact-output '[inputs | split(" ")[0]]')" >> "$GITHUB_OUTPUT"
 
   # All parts together exceed the time limit of one job.
-  full:
+  long:
     needs: parts
     runs-on: ubuntu-24.04
     timeout-minutes: 300
@@ -37,7 +40,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/prepare
-      - run: .ci/as-root .ci/full "$PART"
+      - run: .ci/as-root .ci/long "$PART"
         env:
           PART: ${{ matrix.part }}
 

@@ -1,4 +1,4 @@
-/** Prints the costs that heap.ts compares, as JSON. It needs --expose-gc and --no-opt. */
+/** Prints the costs that heap.ts publishes, as JSON. It needs --expose-gc and --no-opt. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { enableCompileCache } from 'node:module'
 import { tmpdir } from 'node:os'

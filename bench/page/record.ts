@@ -15,8 +15,6 @@ export interface Origin {
 export interface SectionRecord extends Origin {
   /** The figures of each run, in the same order. */
   readonly runs: readonly (readonly Figure[])[]
-  /** The commands that missed a goal in the latest run. */
-  readonly missed: readonly string[]
 }
 
 /** By the title of the section. */

@@ -1,7 +1,7 @@
 /**
  * Runs every `tenantry` example of the help and of the README, as written, in bash. The examples are collected from their
  * sources, so a new one runs without being listed here. The network namespace makes fixed ports in examples safe.
- * The gate only parses the examples; `.ci/full variants` runs them.
+ * The gate only parses the examples; `.ci/long variants` runs them.
  */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'

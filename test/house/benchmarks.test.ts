@@ -3,9 +3,10 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { findDifferences } from '../../bench/guard/costs.ts'
-import { getCostRatio } from '../../bench/figure.ts'
+import { compareRuns, getCostRatio } from '../../bench/figure.ts'
 import { findFaults, isComplete, joinRuns } from '../../bench/page/record.ts'
 import { renderPage } from '../../bench/page/render.ts'
+import { SECTIONS } from '../../bench/page/sections.ts'
 import { interleave } from '../../bench/rounds.ts'
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
@@ -21,7 +22,7 @@ const createComparison = (values: number[], fields = {}) => ({
   references: values.map(() => 100),
   ...fields,
 })
-const createRecord = (...runs) => ({ commit: 'abc', sources: 'def', machine: 'a machine', runs, missed: [] })
+const createRecord = (...runs) => ({ commit: 'abc', sources: 'def', machine: 'a machine', runs })
 
 test('getCostRatio is below 1 for a higher rate and for a shorter time', () => {
   assert.equal(getCostRatio(createComparison([400], { unit: '/s' })), 0.25)
@@ -97,13 +98,41 @@ test('every recorded run passes its controls', () => {
     assert.deepEqual(runs.flatMap(findFaults), [], title)
 })
 
-test('report makes a benchmark fail after a missed goal, even if a later goal is met', () => {
-  const run = (values: string) => {
-    const program = `import { report } from '${import.meta.resolve('../../bench/report.ts')}'
-      for (const value of [${values}]) report({ name: 'a', value, unit: 'ms', goal: { sign: '<=', value: 5 } })`
-    return spawnSync(process.execPath, ['--input-type=module', '--eval', program]).status
-  }
-  assert.deepEqual(['5', '6, 5', 'NaN'].map(run), [0, 2, 2])
+test('report marks a missed goal, and the benchmark succeeds', () => {
+  const program = `import { report } from '${import.meta.resolve('../../bench/report.ts')}'
+    report({ name: 'a', value: 6, unit: 'ms', goal: { sign: '<=', value: 5 } })`
+  const { status, stdout } = spawnSync(process.execPath, ['--input-type=module', '--eval', program])
+  assert.equal(status, 0)
+  assert.match(String(stdout), /goal <= 5 MISSED/)
+})
+
+test('compareRuns calls a figure worse if its cost has grown by over 15 %, whatever its goal', () => {
+  const isWorse = (unit: string, earlier: number, current: number) =>
+    compareRuns([{ name: 'a', unit, values: [earlier] }], [{ name: 'a', unit, values: [current], goal: 1 }])[0].isWorse
+  assert.deepEqual(
+    [50, 114, 116, NaN, null].map((current) => isWorse('ms', 100, current)),
+    [false, false, true, true, true],
+  )
+  assert.deepEqual(
+    [200, 88, 86, 0].map((current) => isWorse('/s', 100, current)),
+    [false, false, true, true],
+  )
+  assert.deepEqual([isWorse('', 0, 0), isWorse('', 0, 1)], [false, true])
+})
+
+test('compareRuns leaves out controls, and rejects runs without the same figures', () => {
+  const createRun = (name: string) => [{ name, unit: 'ms', values: [1] }]
+  assert.deepEqual(compareRuns(createRun('Control: a'), createRun('Control: a')), [])
+  assert.throws(() => compareRuns(createRun('a'), createRun('b')), /no common list/)
+  assert.throws(() => compareRuns([], []), /no common list/)
+})
+
+const skip = process.platform !== 'linux' && 'the scripts in .ci run on Linux'
+
+test('.ci/long checks every command of the benchmark page for a regression', { skip }, () => {
+  const checked = String(spawnSync(`${import.meta.dirname}/../../.ci/long`, ['--list']).stdout)
+  for (const command of SECTIONS.flatMap(({ commands }) => commands))
+    assert.ok(checked.includes(`bench/regression.ts ${command}\n`), command)
 })
 
 test('findDifferences reports a higher count, a lower count and both names of a renamed scenario', () => {

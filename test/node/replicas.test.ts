@@ -1,8 +1,6 @@
 /**
  * The life of a highly available installation on two real nodes: an earlier release is upgraded, moved to PostgreSQL and
  * scaled to three replicas, which are then upgraded, killed, drained and cut off. A tenant's pod resolves names all the time.
- *
- * The gate runs a short form with TENANTRY_SCENARIO=short: it starts from this commit, and ends after the drain.
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
@@ -38,8 +36,6 @@ const skip =
   skipWithout(findTool('ipset') && findTool('iptables'), 'ipset', 'install the packages ipset and iptables')
 
 const EARLIER = 'e858158d02b9c3d229b068e3b2396843fd7af119'
-const IS_SHORT = process.env['TENANTRY_SCENARIO'] === 'short'
-const LONG_FORM = { skip: IS_SHORT && 'part of the long form, which .ci/full runs' }
 const LONG_MS = 600_000
 
 const toList = (...items: object[]) => ({ stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) })
@@ -91,7 +87,7 @@ async function measureOutage(kubeconfig: string, disrupt: () => Promise<unknown>
 test('an installation with three replicas survives upgrades and the loss of a node', { skip }, async (t) => {
   await using cleanup = new AsyncDisposableStack()
   const cli = cleanup.use(new Tenantry())
-  const earlier = IS_SHORT ? undefined : buildEarlierCommit(EARLIER)
+  const earlier = buildEarlierCommit(EARLIER)
   const image = join(cli.home, 'image.tar')
   const built = promisify(execFile)(process.execPath, [
     join(import.meta.dirname, '../../scripts/image.ts'),
@@ -103,7 +99,7 @@ test('an installation with three replicas survives upgrades and the loss of a no
   const url = await database.createDatabase()
   const node = cleanup.use(await startNode())
   cleanup.use(await exposeOnNode(node, database.port))
-  await node.importImage(earlier?.image ?? (await built.then(() => image)))
+  await node.importImage(earlier.image)
   const routerFlags = [
     '--run-firewall=true',
     '--run-router=false',
@@ -129,8 +125,8 @@ test('an installation with three replicas survives upgrades and the loss of a no
     assert.equal(code, 0, `tenantry ${words}\n${stdout}${stderr}`)
   }
   const install = (more: string) => run(`install --set image.repository=${REPOSITORY},image.tag=today${more}`)
-  await run(`install --set image.repository=${REPOSITORY},image.tag=${earlier?.tag ?? 'today'}`, earlier?.bin)
-  await run('create team --set isolation.networkPolicy.enabled=true', earlier?.bin)
+  await run(`install --set image.repository=${REPOSITORY},image.tag=${earlier.tag}`, earlier.bin)
+  await run('create team --set isolation.networkPolicy.enabled=true', earlier.bin)
   const tenant = cleanup.use(await adminOf(node, 'team'))
   await tenant.run('create -f -', APPLICATION)
   await tenant.run('wait --for=condition=Ready pod/client --timeout=300s')
@@ -138,11 +134,9 @@ test('an installation with three replicas survives upgrades and the loss of a no
   const client = await readClient()
   const readLookups = () => host.run(`logs -n ${client.metadata.namespace} ${client.metadata.name} -c client`)
 
-  if (earlier !== undefined) {
-    await built
-    await node.importImage(image)
-    await install('')
-  }
+  await built
+  await node.importImage(image)
+  await install('')
   await eventually(
     'the DNS pods serve the tenant',
     async () => {
@@ -201,41 +195,37 @@ test('an installation with three replicas survives upgrades and the loss of a no
     for (const name of ['node-1', 'node-2']) assert.match(await findPodOn(name), /^tenantry-\d$/)
   })
 
-  await t.test('a rolling upgrade fails no request', LONG_FORM, async () =>
+  await t.test('a rolling upgrade fails no request', async () =>
     assertUndisturbed(await adminKubeconfig(node, 'team'), async () => {
       await install(`${replicated},podAnnotations.release=next`)
       await waitForShares(3)
     }),
   )
 
-  await t.test(
-    'exec, port-forward and backup work, and an isolated pod reaches its API server',
-    LONG_FORM,
-    async () => {
-      const version = await tenant.run('exec client -c client -- kubectl get --raw /version')
-      assert.match(version, /gitVersion/)
-      const { status } = JSON.parse(await host.run('-n tenantry get pod tenantry-0 -o json'))
-      const probe = await tenant.try(
-        `exec client -c client -- curl --silent --max-time 3 http://${status.podIP}:8081/readyz`,
-      )
-      assert.notEqual(probe.code, 0)
-      let port: string | undefined
-      const fetchName = async () => {
-        await eventually('the port is open', () => port)
-        assert.equal(await (await fetch(`http://127.0.0.1:${port}/hostname`)).text(), 'client')
-      }
-      await tenant.watch(
-        'port-forward client :8080',
-        (output) => (port ??= /127\.0\.0\.1:(\d+)/.exec(output)?.[1]) !== undefined,
-        fetchName,
-      )
-      const file = join(cli.home, 'team.backup')
-      await run(`backup team -o ${file}`)
-      await run(`restore ${file}`)
-    },
-  )
+  await t.test('exec, port-forward and backup work, and an isolated pod reaches its API server', async () => {
+    const version = await tenant.run('exec client -c client -- kubectl get --raw /version')
+    assert.match(version, /gitVersion/)
+    const { status } = JSON.parse(await host.run('-n tenantry get pod tenantry-0 -o json'))
+    const probe = await tenant.try(
+      `exec client -c client -- curl --silent --max-time 3 http://${status.podIP}:8081/readyz`,
+    )
+    assert.notEqual(probe.code, 0)
+    let port: string | undefined
+    const fetchName = async () => {
+      await eventually('the port is open', () => port)
+      assert.equal(await (await fetch(`http://127.0.0.1:${port}/hostname`)).text(), 'client')
+    }
+    await tenant.watch(
+      'port-forward client :8080',
+      (output) => (port ??= /127\.0\.0\.1:(\d+)/.exec(output)?.[1]) !== undefined,
+      fetchName,
+    )
+    const file = join(cli.home, 'team.backup')
+    await run(`backup team -o ${file}`)
+    await run(`restore ${file}`)
+  })
 
-  await t.test('the other replicas take over from a killed one', LONG_FORM, async () => {
+  await t.test('the other replicas take over from a killed one', async () => {
     const victim = await findPodOn('node-1')
     const text = await createOn(victim, 'killed')
     const outageMs = await measureOutage(text, () => node.killContainers('tenantry', 'manager', victim))
@@ -256,7 +246,7 @@ test('an installation with three replicas survives upgrades and the loss of a no
     assert.doesNotMatch((await readLookups()).slice(lookupsBefore), /failed/),
   )
 
-  await t.test('the other replicas take over from one whose node is cut off', LONG_FORM, async () => {
+  await t.test('the other replicas take over from one whose node is cut off', async () => {
     await host.run('uncordon node-2')
     await host.run('-n tenantry delete pod tenantry-2')
     assert.equal(await eventually('a replica runs on node-2', () => findPodOn('node-2')), 'tenantry-2')

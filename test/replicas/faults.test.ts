@@ -219,7 +219,7 @@ describe('three replicas under faults', { skip: skipWithoutPostgres() }, () => {
   })
 
   const skip =
-    process.env['TENANTRY_CONTROLS'] !== 'all' && 'a control: TENANTRY_CONTROLS=all runs it, as .ci/full does'
+    process.env['TENANTRY_CONTROLS'] !== 'all' && 'a control: TENANTRY_CONTROLS=all runs it, as .ci/long does'
   it('lose an acknowledged write if commits do not check the epoch', { skip }, async (t) => {
     await using cleanup = new AsyncDisposableStack()
     const world = await createWorld(cleanup, FENCE)

@@ -1,4 +1,7 @@
-/** Runs the tests of one scope. With TENANTRY_RECORD=true, it writes their durations to test/durations.txt. */
+/**
+ * Runs the tests of one scope, or with --folders=A,B those of them below the folders. With TENANTRY_RECORD=true, it writes
+ * their durations to test/durations.txt.
+ */
 import { spawnSync } from 'node:child_process'
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
@@ -14,14 +17,25 @@ const DURATIONS_FILE = 'test/durations.txt'
 /** Tests wait for about half of their time. The upper bound limits their memory. */
 const CONCURRENCY = Math.min(2 * availableParallelism() + 1, 8)
 
-const flag = process.argv.slice(2).join(' ') || (process.env['CI'] === 'true' ? '--gate' : '--quick')
+const FOLDERS_FLAG = '--folders='
+
+const words = process.argv.slice(2)
+const folders = words
+  .find((word) => word.startsWith(FOLDERS_FLAG))
+  ?.slice(FOLDERS_FLAG.length)
+  .split(',')
+const flag =
+  words.filter((word) => !word.startsWith(FOLDERS_FLAG)).join(' ') ||
+  (process.env['CI'] === 'true' ? '--gate' : '--quick')
 const scope =
   SCOPES.find((name) => flag === `--${name}`) ??
   fail(`${flag} is unknown; give files, or one of --${SCOPES.join(', --')}`)
 const paths = globSync('{src,test}/**/*.test.ts').sort()
 const recorded = readDurations()
-const plan = planRun(describeFiles(), scope, recorded)
+const isChosen = ({ path }: TestFile): boolean => folders?.some((folder) => path.startsWith(`${folder}/`)) ?? true
+const plan = planRun(describeFiles().filter(isChosen), scope, recorded)
 const omitted = paths.length - [...plan.concurrent, ...plan.alone].flatMap(({ files }) => files).length
+if (omitted === paths.length) fail(`${words.join(' ')} selects no file`)
 if (omitted > 0) process.stdout.write(`${omitted} of ${paths.length} files are left to "npm run test:all"\n`)
 
 // Read by test/support/kubernetes.ts. Building kubectl takes minutes, so the quick tests report skips without it.
@@ -105,9 +119,9 @@ function writeDurations(): void {
   )
 }
 
-function runScript(...words: string[]): void {
-  const { status } = spawnSync(process.execPath, words, { stdio: 'inherit' })
-  if (status !== 0) fail(`${words.join(' ')} failed; see its output above`)
+function runScript(...args: string[]): void {
+  const { status } = spawnSync(process.execPath, args, { stdio: 'inherit' })
+  if (status !== 0) fail(`${args.join(' ')} failed; see its output above`)
 }
 
 function fail(message: string): never {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -49,8 +49,25 @@ test('resume_parts fails when the tree changes during a part', { skip }, () => {
   assert.match(stdout, /the working tree changed during a/)
 })
 
-test('part rejects a name that is taken, and both scripts define their parts', { skip }, () => {
+test('part rejects a name that is taken, and all scripts define their parts', { skip }, () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'tenantry-parts-'))
   assert.equal(runParts(folder.path, 'part a false; part a true').status, 2)
-  for (const script of ['run', 'full']) assert.equal(spawnSync(join(PARTS, '..', script), ['--list']).status, 0)
+  for (const script of ['run', 'full', 'long']) assert.equal(spawnSync(join(PARTS, '..', script), ['--list']).status, 0)
+})
+
+test('TENANTRY_RECORD=true replaces the durations of the parts that pass, and keeps the others', { skip }, () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'tenantry-parts-'))
+  const file = join(folder.path, 'tree/.ci/durations.txt')
+  mkdirSync(join(file, '..'), { recursive: true })
+  writeFileSync(file, 'full a 900\nfull b 900\nrun a 900\n')
+  const { ran } = runParts(folder.path, 'TENANTRY_RECORD=true; part a true; part b false; part c true')
+  assert.deepEqual(ran, ['a', 'b', 'c'])
+  assert.match(readFileSync(file, 'utf8'), /^full a \d\d?\nfull b 900\nfull c \d+\nrun a 900\n$/)
+})
+
+test('the parts of .ci/full run every file that the gate leaves out once', { skip }, () => {
+  const listed = String(spawnSync(join(PARTS, '../full'), ['--list']).stdout)
+  const folders = [...listed.matchAll(/--full --folders=(\S+)/g)].flatMap(([, list]) => list.split(','))
+  for (const path of readFileSync(join(PARTS, '../../test/full.txt'), 'utf8').match(/^[^#\s]+/gm))
+    assert.equal(folders.filter((one) => path.startsWith(`${one}/`)).length, 1, path)
 })

@@ -19,7 +19,7 @@ const root = join(import.meta.dirname, '../..')
 
 /** The `skip` option of tests with the Cluster API's own programs, which take minutes to build and to run. */
 export function skipWithoutClusterApi(): string | false {
-  if (process.env['TENANTRY_CLUSTER_API'] === undefined) return 'TENANTRY_CLUSTER_API=all runs it, as .ci/full does'
+  if (process.env['TENANTRY_CLUSTER_API'] === undefined) return 'TENANTRY_CLUSTER_API=all runs it, as .ci/long does'
   return (goProgram('clusterctl') && goProgram('cluster-api')) === undefined && 'it needs Go'
 }
 

@@ -6,6 +6,9 @@ import { cacheDir } from './kubernetes.ts'
 
 const root = join(import.meta.dirname, '../..')
 
+/** The commit that upgrades start from, and that benchmarks are compared with. */
+export const LAST_RELEASE = 'c46d4b524721ceaf8de1ed162ae623c0efe322fd'
+
 export interface EarlierBuild {
   /** The archive of the image. */
   readonly image: string

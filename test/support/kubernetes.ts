@@ -98,10 +98,10 @@ export const skipWithoutUpgrade = (): string | false =>
 /** The `skip` option of a control test, which repeats a test on real Kubernetes to show that the test is correct. */
 export function skipControl(found: string | undefined, what: string): string | false {
   if (process.env['TENANTRY_CONTROLS'] === 'all') return skipWithout(found, what)
-  return LATER ?? 'a control on real Kubernetes: TENANTRY_CONTROLS=all runs it, as .ci/full does'
+  return LATER ?? 'a control on real Kubernetes: TENANTRY_CONTROLS=all runs it, as .ci/full or .ci/long does'
 }
 
 /** The option `skip` of a slow test that repeats a test of the gate with another client or setting. */
 export const SKIP_VARIANT: string | false =
   process.env['TENANTRY_CONTROLS'] !== 'all' &&
-  'a variant of another test: TENANTRY_CONTROLS=all runs it, as .ci/full does'
+  'a variant of another test: TENANTRY_CONTROLS=all runs it, as .ci/full or .ci/long does'

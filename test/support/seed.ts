@@ -1,4 +1,4 @@
-/** The seed of randomised tests and of samples. The gate uses fixed seeds, and .ci/full derives one from the commit. */
+/** The seed of randomised tests and of samples. .ci/run and .ci/full use fixed seeds, and .ci/long derives one from the commit. */
 
 /** Returns the value of `variable` or else of TENANTRY_SEED, or `fixed` if neither is set. */
 export function readSeed<Fixed extends number | undefined>(fixed: Fixed, variable = 'TENANTRY_SEED'): number | Fixed {

@@ -1,5 +1,5 @@
 name: Prepare for the tests
-description: Installs the programs that .ci/run and .ci/full expect, and restores the built Kubernetes programs.
+description: Installs the programs that the checks in .ci expect, and restores the built Kubernetes programs.
 
 runs:
   using: composite
