@@ -20,6 +20,7 @@ import {
   registerAdmissionMetrics,
   registerEngineMetrics,
   registerExitMetric,
+  registerClassMetric,
   registerOrphanMetric,
   registerReconcileMetric,
   syncerMetrics,
@@ -55,6 +56,7 @@ export function ofProcess(): readonly Metric[] {
   const registry = new Recorder()
   syncerMetrics(registry)
   registerOrphanMetric(registry, () => 0)
+  registerClassMetric(registry, () => [])
   registerReconcileMetric(registry, () => 0)
   registerEngineMetrics(registry, () => 0)
   registerExitMetric(registry)

@@ -196,6 +196,14 @@ const ALERTS: readonly Alert[] = [
     advice: 'See its condition Quarantined.',
   },
   {
+    name: 'ClassNotApplied',
+    severity: 'warning',
+    pending: '30m',
+    expr: toQuery('max by (namespace, class) (tenantry_class_virtual_clusters_behind{OWN}) > 0'),
+    summary: 'Virtual clusters have not taken a change of their class.',
+    advice: "See the class's condition Ready, and the condition ClassApplied of the virtual clusters.",
+  },
+  {
     name: 'BackupFailing',
     severity: 'warning',
     pending: '30m',

@@ -7,6 +7,7 @@ import type { Trials } from './quarantine/trials.ts'
 import type { StateRegistry } from './state/registry.ts'
 import type { Coordinator } from './replicas/coordinator.ts'
 import type { BackupScheduler } from './backup/scheduled/scheduler.ts'
+import type { VirtualClusterClass } from './api/class.ts'
 import type { CopyAdmission } from './backup/copy-admission.ts'
 import { RESTART_DELAY_MS } from './runtime/cluster-runtime.ts'
 import { ManagerParts } from './parts.ts'
@@ -36,6 +37,10 @@ export class Manager {
   /** Undefined before the start. */
   get states(): StateRegistry | undefined {
     return this.#parts.states
+  }
+
+  listClasses(): readonly VirtualClusterClass[] {
+    return this.#parts.classes.informer?.list() ?? []
   }
 
   /** For the process that owns the store. */

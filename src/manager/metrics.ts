@@ -4,6 +4,7 @@ import type { Syncer } from '../syncer/syncer.ts'
 import type { Tenant } from '../syncer/types.ts'
 import type { Direction } from '../syncer/work/queues.ts'
 import { ENGINE_NAMES, type EngineName } from './api/auto-engine.ts'
+import type { VirtualClusterClass } from './api/class.ts'
 import type { CopyAdmission } from './backup/copy-admission.ts'
 import type { MemoryBudget } from './memory/budget.ts'
 
@@ -91,6 +92,15 @@ export function registerReconcileMetric(registry: Registry, countQueued: () => n
 export function registerOrphanMetric(registry: Registry, countOrphans: () => number): void {
   const help = 'Stored states without a VirtualCluster; see `tenantry orphans`. Each replica counts all of them.'
   registry.gauge({ name: 'tenantry_orphaned_states', help }, countOrphans)
+}
+
+export function registerClassMetric(registry: Registry, listClasses: () => readonly VirtualClusterClass[]): void {
+  const name = 'tenantry_class_virtual_clusters_behind'
+  const help =
+    'Virtual clusters that have not taken the current generation of their class as a whole. Each replica counts all of them.'
+  registry.addListedGauge({ name, help, labels: ['class'] }, function* () {
+    for (const { metadata, status } of listClasses()) yield [[metadata.name!], status?.virtualClustersBehind ?? 0]
+  })
 }
 
 /** Registers the gauges of stored data. They are read from the budget at each scrape. */

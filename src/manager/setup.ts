@@ -38,6 +38,7 @@ import {
   registerAdmissionMetrics,
   registerEngineMetrics,
   registerExitMetric,
+  registerClassMetric,
   registerOrphanMetric,
   registerReconcileMetric,
   syncerMetrics,
@@ -214,6 +215,7 @@ export function createManager({
   registerAdmissionMetrics(runtime.registry, () => manager)
   budgetMetrics(runtime.registry, () => budget)
   registerOrphanMetric(runtime.registry, () => manager.states?.listOrphans().length ?? 0)
+  registerClassMetric(runtime.registry, () => manager.listClasses())
   registerReconcileMetric(runtime.registry, () => manager.countQueued())
   registerJobMetrics(runtime.registry)
   registerThreadMetric(runtime.registry)

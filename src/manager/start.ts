@@ -26,6 +26,7 @@ import { ReferencedObjects } from './runtime/settings/referenced-objects.ts'
 import { findStrayShards } from './replicas/host-caches.ts'
 import { ShardWorkload } from './controller/workload.ts'
 import { createBackupScheduler } from './controller/scheduled-backups.ts'
+import type { ReconcileContext } from './runtime/context.ts'
 import { StatusWriter } from './runtime/status-writer.ts'
 import { startLoadSampling } from './controller/load-sampling.ts'
 import { startUsageUpdates } from './controller/usage-status.ts'
@@ -110,7 +111,8 @@ export async function startManager(parts: ManagerParts): Promise<void> {
     virtualClusters: informer,
     now: () => parts.options.clock.now(),
   })
-  const reconciler = createReconciler(parts, states, ownership, statusWriter)
+  const recordEvent = createEventSink(parts)
+  const reconciler = createReconciler(parts, states, ownership, statusWriter, recordEvent)
   parts.reconciler = reconciler
   const startup = { virtualClusters: informer, states, log }
   const resume = (selects: (cluster: string) => boolean): Promise<void> => {
@@ -158,6 +160,7 @@ export async function startManager(parts: ManagerParts): Promise<void> {
     runIfHeld: parts.runIfHeld,
     clock: parts.options.clock,
     log,
+    event: recordEvent,
   })
   parts.backups = backups
   await step(waitForPoll())
@@ -206,19 +209,10 @@ export async function startManager(parts: ManagerParts): Promise<void> {
   )
 }
 
-function createReconciler(
-  parts: ManagerParts,
-  states: StateRegistry,
-  ownership: ClusterOwnership,
-  statusWriter: StatusWriter,
-): Reconciler {
-  const { engines, storage, unloader, budget, egress, fairShare, log, clock, volatile } = parts.options
-  let installLocally: InstallChart | undefined
-  const now = () => clock.now()
-  const host = parts.host
+function createEventSink({ host, options: { clock, log } }: ManagerParts): ReconcileContext['event'] {
   const recorder = createEventRecorder(host, {
     component: 'tenantry-manager',
-    now,
+    now: () => clock.now(),
     // Frequent sleeps must not displace a warning.
     limitsPerReason: true,
     onDrop: ({ metadata: { namespace, name } }, event) =>
@@ -227,6 +221,21 @@ function createReconciler(
       }),
     onError: (error) => log.debug('cannot record an event', { error: String(error) }),
   })
+  return (object, type, reason, message) =>
+    void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message }))
+}
+
+function createReconciler(
+  parts: ManagerParts,
+  states: StateRegistry,
+  ownership: ClusterOwnership,
+  statusWriter: StatusWriter,
+  event: ReconcileContext['event'],
+): Reconciler {
+  const { engines, storage, unloader, budget, egress, fairShare, log, clock, volatile } = parts.options
+  let installLocally: InstallChart | undefined
+  const now = () => clock.now()
+  const host = parts.host
   return new Reconciler({
     clock,
     log,
@@ -276,7 +285,6 @@ function createReconciler(
     requeue: (object, delayMs) => parts.queue.addAfter(toOwner(object), delayMs),
     countEngineMove: parts.options.countEngineMove,
     countExit: parts.options.countExit,
-    event: (object, type, reason, message) =>
-      void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message })),
+    event,
   })
 }

@@ -10,8 +10,9 @@ import { shortenMessage } from '../manager/api/conditions.ts'
 import { getEffectiveSpec, selectCreationFields } from '../manager/api/effective-spec.ts'
 import { InvalidSpecError } from '../manager/api/errors.ts'
 import { hasPhase } from '../manager/api/readiness.ts'
-import type { ClassDefaults, VirtualCluster, VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
+import type { AppliedClass, ClassDefaults, VirtualCluster, VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
 import { getNamespaceSelector } from '../manager/controller/classes/catalog.ts'
+import { keepValues } from '../manager/controller/classes/held-fields.ts'
 import { explainUnusableClass, findClassProblem } from '../manager/controller/classes/validation.ts'
 import { InitError } from '../manager/init/content.ts'
 import { ASSUMED_ISOLATION, predictSpecProblem, type HostFacts } from '../manager/runtime/settings/field-checks.ts'
@@ -148,10 +149,23 @@ export async function predictClass(host: Client, object: VirtualCluster): Promis
     isSelected: found !== undefined && (await selects(host, found, namespace)),
     problem: found && findClassProblem(found.spec, { isolation: ASSUMED_ISOLATION, rules: {} }),
   })
-  if (unusable === undefined) return { name, defaults: collectClassDefaults(found!) }
+  if (unusable === undefined) return { name, defaults: predictDefaults(object, inForce, collectClassDefaults(found!)) }
   // A cluster keeps the version of the class that it has.
   if (inForce !== undefined) return inForce
   throw createFailure(object, `spec.className: ${unusable.message}`)
+}
+
+/** A cluster keeps the fields that it holds back, unless the edit needs the new values. */
+function predictDefaults(
+  object: VirtualCluster,
+  inForce: AppliedClass | undefined,
+  wanted: ClassDefaults,
+): ClassDefaults {
+  if (inForce?.heldBack === undefined) return wanted
+  const kept = keepValues(wanted, inForce.defaults, inForce.heldBack)
+  const fits = (defaults: ClassDefaults): boolean =>
+    predictSpecProblem({ ...object, spec: getEffectiveSpec(object, defaults) }, Date.now()) === undefined
+  return fits(kept) || !fits(wanted) ? kept : wanted
 }
 
 async function findDefaultClass(host: Client, namespace: string): Promise<string | undefined> {

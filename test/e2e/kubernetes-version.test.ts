@@ -188,7 +188,8 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     await assertNothingChanged()
     assert.match((await tryRun(restore)).stderr, /is a downgrade/)
     assert.match((await tryRun(upgrade(`--kubernetes-version ${KUBERNETES_VERSION}`))).stderr, /skips a minor version/)
-    await run(upgrade('--kubernetes-version='))
+    assert.match((await tryRun(upgrade('--kubernetes-version='))).stderr, /own API server \S+ skips a minor version/)
+    await run(upgrade(`--kubernetes-version= --accept-version ${KUBERNETES_VERSION}`))
     await assertNothingChanged()
     await run(upgrade(`--kubernetes-version ${KUBERNETES_VERSION}`))
     await assertNothingChanged()
@@ -278,6 +279,22 @@ suite('a virtual cluster on kube-apiserver', { skip: skipWithout(programs, 'Kube
     const { metadata } = await tenant.get(resources.deployments, 'web', where)
     assert.equal(metadata.annotations['deployment.kubernetes.io/revision'], '1')
     await run('delete red')
+  })
+
+  test('a class that drops the version moves its cluster only after the decision', { skip: skipOldest }, async () => {
+    const spec = { defaults: { kubernetes: { version: OLDEST } } }
+    await host.client.create(resources.virtualclusterclasses, { metadata: { name: 'old' }, spec })
+    await run('create member --class old --timeout 300')
+    const body = { spec: { defaults: { kubernetes: null, storeLimit: '100Mi' } } }
+    await host.client.patch(resources.virtualclusterclasses, 'old', { type: 'merge', body })
+    await eventually('the other field applies', async () => (await host.get('member')).status.store.limit === '100Mi')
+    await run('create member --upgrade --set weight=2 --timeout 300')
+    await run(`backup member -o ${host.path('held')}`)
+    await run(`restore ${host.path('held')} --timeout 300`)
+    await assertServer(OLDEST, 'member')
+    await run(`create member --upgrade --accept-version ${KUBERNETES_VERSION} --timeout 300`)
+    await assertServer(undefined, 'member')
+    await run('delete member')
   })
 
   test('the library passes the version and the feature gates', { skip: skipOldest }, async () => {

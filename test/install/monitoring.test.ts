@@ -72,6 +72,7 @@ test("the alerts and the panels find their series among a real manager's metrics
   const metricsPort = await freePort()
   await using replicas = await ReplicaSet.create(database, `--metrics-port ${metricsPort} --backup-dir ${backups.path}`)
   const { child, address } = await replicas.start(1)
+  await replicas.host.client.create(resources.virtualclusterclasses, { metadata: { name: 'teams' }, spec: {} })
   await replicas.host.create('team', { spec: { backup: { schedule: '@yearly', storage: { type: 'volume' } } } })
   await replicas.host.phase('team', 'Running')
   await using prometheus = await startPrometheus(metricsPort)

@@ -153,22 +153,6 @@ test('an invalid spec does not keep a cluster serving under an outdated class', 
   assert.deepEqual(await host.listSyncedObjects(), before)
 })
 
-test('a spec that was edited during a conflict never runs with the older version of the class', async () => {
-  await createClass('split', { defaults: { isolation: { podSecurity: 'privileged', quota: { pods: 1 } } } })
-  await start('mixer', { className: 'split' })
-  const authenticationFrom = { secretKeyRef: { name: 'missing', key: 'a' } }
-  await editClass('split', {
-    defaults: { isolation: { podSecurity: 'baseline', quota: { pods: 9 } }, authenticationFrom },
-  })
-  await applied('mixer', 'Conflict', 1)
-  await edit('mixer', { isolation: { quota: { pods: 9 } } })
-  await failsWith('mixer', /does not fit this virtual cluster/)
-  assert.deepEqual((await host.get('mixer')).status!.isolation!.quota, { pods: '1' })
-
-  await edit('mixer', { isolation: null })
-  await host.phase('mixer', 'Running')
-})
-
 test('a cluster that is created paused before its class gets the fields that are fixed at creation', async () => {
   await host.create('resting', { spec: { className: 'awaited', paused: true } })
   await failsWith('resting', /there is no VirtualClusterClass "awaited"/)

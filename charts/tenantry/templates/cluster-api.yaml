@@ -296,7 +296,7 @@ spec:
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         retention:
                           type: object
-                          description: Which earlier backups are deleted after a backup has succeeded.
+                          description: Which earlier backups are deleted after a backup has succeeded. A lower retention applies after a day.
                           properties:
                             count:
                               type: integer
@@ -1331,7 +1331,7 @@ spec:
                                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 retention:
                                   type: object
-                                  description: Which earlier backups are deleted after a backup has succeeded.
+                                  description: Which earlier backups are deleted after a backup has succeeded. A lower retention applies after a day.
                                   properties:
                                     count:
                                       type: integer

@@ -16,7 +16,7 @@ metadata:
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
     helm.sh/resource-policy: keep
-    tenantry.dev/schema-revision: '3'
+    tenantry.dev/schema-revision: '4'
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -355,7 +355,7 @@ spec:
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     retention:
                       type: object
-                      description: Which earlier backups are deleted after a backup has succeeded.
+                      description: Which earlier backups are deleted after a backup has succeeded. A lower retention applies after a day.
                       properties:
                         count:
                           type: integer
@@ -1168,7 +1168,7 @@ spec:
                 class:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: 'The version of the class that is in force: its name, uid and generation, and its defaults with its rules.'
+                  description: 'The version of the class that is in force: its name, uid and generation, its defaults with its rules, and in heldBack the fields that the virtual cluster cannot take.'
                 used:
                   type: object
                   additionalProperties:
@@ -1351,6 +1351,32 @@ spec:
                     contentHash:
                       type: string
                       description: Identifies its content.
+                    retention:
+                      type: object
+                      description: The retention that was last applied.
+                      properties:
+                        count:
+                          type: integer
+                          description: The number of backups to keep.
+                        maxAge:
+                          type: string
+                          description: How long a backup stays after the next one was stored.
+                    pendingRetention:
+                      type: object
+                      description: A lower retention that does not apply yet.
+                      required:
+                        - notBefore
+                      properties:
+                        count:
+                          type: integer
+                          description: The number of backups to keep.
+                        maxAge:
+                          type: string
+                          description: How long a backup stays after the next one was stored.
+                        notBefore:
+                          type: string
+                          format: date-time
+                          description: No backup is deleted before this time.
                 expiry:
                   type: object
                   description: The expiry that results from spec.ttl.
@@ -1473,7 +1499,7 @@ metadata:
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
     helm.sh/resource-policy: keep
-    tenantry.dev/schema-revision: '3'
+    tenantry.dev/schema-revision: '4'
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -1506,6 +1532,9 @@ spec:
         - name: Clusters
           type: integer
           jsonPath: .status.virtualClusters
+        - name: Behind
+          type: integer
+          jsonPath: .status.virtualClustersBehind
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -1812,7 +1841,7 @@ spec:
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         retention:
                           type: object
-                          description: Which earlier backups are deleted after a backup has succeeded.
+                          description: Which earlier backups are deleted after a backup has succeeded. A lower retention applies after a day.
                           properties:
                             count:
                               type: integer
@@ -2600,6 +2629,10 @@ spec:
                   type: integer
                   format: int32
                   description: The number of virtual clusters that use the class.
+                virtualClustersBehind:
+                  type: integer
+                  format: int32
+                  description: How many of them have not taken the current generation as a whole. Their conditions ClassApplied and Ready give the cause.
                 observedGeneration:
                   type: integer
                   format: int64

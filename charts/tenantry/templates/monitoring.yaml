@@ -200,6 +200,15 @@ spec:
             summary: A virtual cluster has crashed or stalled the manager twice.
             description: See its condition Quarantined.
             runbook_url: docs/operations/monitoring.md#alerts
+        - alert: TenantryClassNotApplied
+          expr: {{ printf "max by (namespace, class) (tenantry_class_virtual_clusters_behind{job=\"tenantry-manager\",namespace=\"%v\"}) > 0" .Release.Namespace | toJson }}
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: Virtual clusters have not taken a change of their class.
+            description: See the class's condition Ready, and the condition ClassApplied of the virtual clusters.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryBackupFailing
           expr: {{ printf "tenantry_backup_failing{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
           for: 30m

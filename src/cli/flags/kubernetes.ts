@@ -19,7 +19,7 @@ export const acceptVersionOption: Command['options'] = {
     type: 'string',
     value: 'VERSION',
     description:
-      'allow kube-apiserver of this version to get the data, although that is a downgrade or skips a minor version',
+      'allow an API server of this version to get the data, although that is a downgrade or skips a minor version',
   },
 }
 

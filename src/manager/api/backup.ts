@@ -55,6 +55,10 @@ export interface BackupStatus {
   readonly revisionHash?: string
   /** A hash of the backup's header and objects. While it matches, no backup is stored. */
   readonly contentHash?: string
+  /** The retention that was last applied. */
+  readonly retention?: BackupRetention
+  /** A lower retention, and the time before which no backup is deleted. */
+  readonly pendingRetention?: BackupRetention & { readonly notBefore: string }
 }
 
 export const DEFAULT_RETENTION_COUNT = 7
@@ -120,7 +124,8 @@ export const BACKUP_SCHEMA = {
     storage,
     retention: {
       type: 'object',
-      description: 'Which earlier backups are deleted after a backup has succeeded.',
+      description:
+        'Which earlier backups are deleted after a backup has succeeded. A lower retention applies after a day.',
       properties: {
         count: {
           type: 'integer',
@@ -151,6 +156,11 @@ export const BACKUP_SCHEMA = {
   },
 }
 
+const RETENTION_STATUS_FIELDS = {
+  count: { type: 'integer', description: 'The number of backups to keep.' },
+  maxAge: { type: 'string', description: 'How long a backup stays after the next one was stored.' },
+}
+
 export const BACKUP_STATUS_SCHEMA = {
   type: 'object',
   description: 'The last scheduled backup that succeeded. The condition BackedUp reports failures.',
@@ -165,5 +175,19 @@ export const BACKUP_STATUS_SCHEMA = {
     settingsHash: { type: 'string', description: 'Identifies the storage and the encryption that it was taken with.' },
     revisionHash: { type: 'string', description: 'Identifies the last revision that was compared with it.' },
     contentHash: { type: 'string', description: 'Identifies its content.' },
+    retention: {
+      type: 'object',
+      description: 'The retention that was last applied.',
+      properties: RETENTION_STATUS_FIELDS,
+    },
+    pendingRetention: {
+      type: 'object',
+      description: 'A lower retention that does not apply yet.',
+      required: ['notBefore'],
+      properties: {
+        ...RETENTION_STATUS_FIELDS,
+        notBefore: { type: 'string', format: 'date-time', description: 'No backup is deleted before this time.' },
+      },
+    },
   },
 }

@@ -137,6 +137,7 @@ export const virtualClusterClassCrd: KubeObject = {
             jsonPath: `.metadata.annotations.${DEFAULT_CLASS_ANNOTATION.replaceAll('.', '\\.')}`,
           },
           { name: 'Clusters', type: 'integer', jsonPath: '.status.virtualClusters' },
+          { name: 'Behind', type: 'integer', jsonPath: '.status.virtualClustersBehind' },
           { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
         ],
         schema: {
@@ -161,6 +162,12 @@ export const virtualClusterClassCrd: KubeObject = {
                     type: 'integer',
                     format: 'int32',
                     description: 'The number of virtual clusters that use the class.',
+                  },
+                  virtualClustersBehind: {
+                    type: 'integer',
+                    format: 'int32',
+                    description:
+                      'How many of them have not taken the current generation as a whole. Their conditions ClassApplied and Ready give the cause.',
                   },
                   observedGeneration: { type: 'integer', format: 'int64' },
                   conditions: conditionsSchema,

@@ -20,6 +20,8 @@ export interface ClassCondition extends Omit<Condition, 'type'> {
 export interface VirtualClusterClassStatus {
   /** The number of virtual clusters that use the class. */
   readonly virtualClusters?: number
+  /** How many of them have not taken the current generation as a whole. */
+  readonly virtualClustersBehind?: number
   readonly observedGeneration?: number
   readonly conditions?: readonly ClassCondition[]
 }

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 const REVISION_ANNOTATION = 'tenantry.dev/schema-revision'
 
 /** Increase the revision when a schema accepts more than before. New fields and enum values are recognized without that. */
-export const REVISION_ANNOTATIONS = { [REVISION_ANNOTATION]: '3' }
+export const REVISION_ANNOTATIONS = { [REVISION_ANNOTATION]: '4' }
 
 interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>

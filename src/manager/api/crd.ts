@@ -282,7 +282,7 @@ export const virtualClusterCrd: KubeObject = {
                     type: 'object',
                     'x-kubernetes-preserve-unknown-fields': true,
                     description:
-                      'The version of the class that is in force: its name, uid and generation, and its defaults with its rules.',
+                      'The version of the class that is in force: its name, uid and generation, its defaults with its rules, and in heldBack the fields that the virtual cluster cannot take.',
                   },
                   used: {
                     type: 'object',

@@ -39,12 +39,23 @@ test('resolveServer rejects what cannot run, and names the field', () => {
 
 test('validateMove needs a decision for a downgrade and for a skipped minor version', () => {
   const move = (to, accepted?) => validateMove(annotate('accept-version', accepted), 'v1.34.3', to && { version: to })
-  for (const to of ['v1.34.0', 'v1.35.4', undefined]) move(to)
+  for (const to of ['v1.34.0', 'v1.35.4']) move(to)
   assert.throws(() => move('v1.33.6'), /downgrade from v1\.34\.3.*accept-version=v1\.33$/)
   assert.throws(() => move('v1.36.1'), /Upgrade to v1\.35 first/)
   for (const accepted of ['true', 'v1.32']) assert.throws(() => move('v1.33.6', accepted), /downgrade/)
   move('v1.33.6', 'v1.33')
   move('v1.36.1', 'v1.36.1')
+})
+
+test('validateMove needs a decision for a skip to the own API server', () => {
+  const move = (from, accepted?) => () => validateMove(annotate('accept-version', accepted), from, undefined)
+  for (const allowed of [move(KUBERNETES_VERSION), move(KNOWN_VERSIONS.at(-2)), move('v1.34.3', KUBERNETES_VERSION)])
+    allowed()
+  for (const accepted of [undefined, 'v1.34'])
+    assert.throws(
+      move('v1.34.3', accepted),
+      /spec\.kubernetes\.version is not set, .* skips .* Upgrade to v1\.35 first/,
+    )
 })
 
 test('validateMove names the flag of fork for a fork, which is deleted when it is rejected', () => {
@@ -70,6 +81,19 @@ test('isDecisionPending recognizes a rejection that the annotation has answered'
   )
 })
 
+test('isDecisionPending recognizes a version that a serving cluster holds back', () => {
+  const conditions = [
+    { type: 'Ready', reason: 'Serving', message: '' },
+    {
+      type: 'ClassApplied',
+      reason: 'Conflict',
+      message: 'annotate it with tenantry.dev/accept-version=v1.33. It holds',
+    },
+  ]
+  const isPending = (accepted) => isDecisionPending({ ...annotate('accept-version', accepted), status: { conditions } })
+  assert.deepEqual([isPending('v1.33'), isPending('v1.32'), isPending(undefined)], [true, false, false])
+})
+
 test('validateRestore needs a decision for the server of the spec, and for an older one that may serve again', () => {
   const restore = (wanted, previous?, accepted?) => () =>
     validateRestore(
@@ -77,9 +101,16 @@ test('validateRestore needs a decision for the server of the spec, and for an ol
       'v1.34.3',
       wanted && { version: wanted },
     )
-  for (const allowed of [restore(undefined), restore('v1.35.1', 'v1.34.0'), restore('v1.33.6', 'v1.33.6', 'v1.33')])
+  for (const allowed of [
+    restore(undefined, undefined, KUBERNETES_VERSION),
+    restore('v1.35.1', 'v1.34.0'),
+    restore('v1.33.6', 'v1.33.6', 'v1.33'),
+  ])
     allowed()
-  restore(undefined, 'v1.36.1')()
+  restore(undefined, 'v1.36.1', KUBERNETES_VERSION)()
+  validateRestore({ metadata: {}, status: { version: KUBERNETES_VERSION } }, 'v1.34.3', undefined)
+  for (const previous of [undefined, 'v1.34.3'])
+    assert.throws(restore(undefined, previous), /so the own API server skips a minor version/)
   assert.throws(restore('v1.33.6'), /of Kubernetes v1\.34\.3, so kube-apiserver v1\.33\.6 is a downgrade/)
   assert.throws(restore('v1.34.3', 'v1.33.6'), /--accept-version v1\.33,/)
   assert.throws(restore('v1.36.1'), /skips a minor version/)

@@ -138,21 +138,28 @@ const formatDecision = (version: string): string => `${ACCEPT_VERSION_ANNOTATION
  */
 export function isDecisionPending({ metadata, status }: Movable): boolean {
   const accepted = normalizeVersion(metadata.annotations?.[ACCEPT_VERSION_ANNOTATION] ?? '')
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready')
-  return accepted !== undefined && ready?.reason === 'Invalid' && ready.message.endsWith(formatDecision(accepted))
+  if (accepted === undefined) return false
+  const [ready, applied] = ['Ready', 'ClassApplied'].map((type) => status?.conditions?.find((one) => one.type === type))
+  if (ready?.reason === 'Invalid') return ready.message.endsWith(formatDecision(accepted))
+  return ready?.reason === 'Serving' && applied?.message.includes(formatDecision(accepted)) === true
 }
 
 /** Returns the version that has written the data of a cluster, if it has any. */
 export const getDataVersion = ({ status }: Movable): string | undefined => status?.version ?? status?.dataVersion
 
+/** The own API server has never served an earlier minor version. */
+const FIRST_OWN_MINOR = 37
+
 /** Whether a server may get the data of the version `from`. */
-function allowsMove(object: Movable, from: string, to: UpstreamServer): boolean {
-  const steps = getMinor(to.version) - getMinor(from)
-  return steps === 0 || steps === 1 || isVersionAccepted(object, to.version)
+export function allowsMove(object: Movable, from: string, to: UpstreamServer | undefined): boolean {
+  // An upgrade of Tenantry may take the own API server across several versions, and must not stop its clusters.
+  if (to === undefined && object.status?.kubernetes === undefined && getMinor(from) >= FIRST_OWN_MINOR) return true
+  const version = to?.version ?? KUBERNETES_VERSION
+  const steps = getMinor(version) - getMinor(from)
+  return steps === 0 || steps === 1 || isVersionAccepted(object, version)
 }
 
 /**
- * The own API server reads the data of every accepted version, so a move to it is always allowed.
  * @param from the version that has last served the data
  * @param isFork whether the data is yet to be copied from another cluster
  * @throws InvalidSpecError
@@ -163,15 +170,19 @@ export function validateMove(
   to: UpstreamServer | undefined,
   isFork = false,
 ): void {
-  if (from === undefined || to === undefined || allowsMove(object, from, to)) return
-  const [flag, annotation] = [`--accept-version ${formatMinor(to.version)}`, formatDecision(to.version)]
+  if (from === undefined || allowsMove(object, from, to)) return
+  const version = to?.version ?? KUBERNETES_VERSION
+  const subject = to
+    ? `spec.kubernetes.version ${version}`
+    : `spec.kubernetes.version is not set, and the own API server ${version}`
+  const [flag, annotation] = [`--accept-version ${formatMinor(version)}`, formatDecision(version)]
   const decision = isFork
     ? `fork with ${flag}, which sets the annotation ${annotation}`
     : `run "tenantry create --upgrade" with ${flag}, or annotate the virtual cluster with ${annotation}`
   throw new InvalidSpecError(
-    getMinor(to.version) < getMinor(from)
-      ? `spec.kubernetes.version ${to.version} is a downgrade from ${from}, and drops the fields and kinds that it does not know. To accept that, ${isFork ? '' : 'take a backup and '}${decision}`
-      : `spec.kubernetes.version ${to.version} skips a minor version after ${from}. ${isFork ? 'Fork into' : 'Upgrade to'} v1.${getMinor(from) + 1} first, or ${decision}`,
+    getMinor(version) < getMinor(from)
+      ? `${subject} is a downgrade from ${from}, and drops the fields and kinds that it does not know. To accept that, ${isFork ? '' : 'take a backup and '}${decision}`
+      : `${subject} skips a minor version after ${from}. ${isFork ? 'Fork into' : 'Upgrade to'} v1.${getMinor(from) + 1} first, or ${decision}`,
   )
 }
 
@@ -183,14 +194,19 @@ export function validateMove(
 export function validateRestore(object: Movable, from: string, wanted: UpstreamServer | undefined): void {
   const previous = object.status?.kubernetes
   const fallback = previous && getMinor(previous.version) < getMinor(from) ? previous : undefined
-  const to = [wanted, fallback].find((server) => server !== undefined && !allowsMove(object, from, server))
-  if (to === undefined) return
+  // A cluster that the own API server already serves does not move, and that server reads every accepted version.
+  const staysOwn = wanted === undefined && object.status?.version !== undefined && previous === undefined
+  const servers = [...(staysOwn ? [] : [wanted]), ...(fallback ? [fallback] : [])]
+  const rejected = servers.filter((server) => !allowsMove(object, from, server))
+  if (rejected.length === 0) return
+  const [to] = rejected
+  const version = to?.version ?? KUBERNETES_VERSION
   const problem =
-    getMinor(to.version) < getMinor(from)
+    getMinor(version) < getMinor(from)
       ? 'is a downgrade, and drops the fields and kinds that it does not know'
       : 'skips a minor version'
   throw new InvalidSpecError(
-    `the backup is of Kubernetes ${from}, so ${describeServer(to)} ${problem}. Run the version of the backup, or accept that with --accept-version ${formatMinor(to.version)}, which sets the annotation ${ACCEPT_VERSION_ANNOTATION}`,
+    `the backup is of Kubernetes ${from}, so ${describeServer(to)} ${problem}. Run the version of the backup, or accept that with --accept-version ${formatMinor(version)}, which sets the annotation ${ACCEPT_VERSION_ANNOTATION}`,
   )
 }
 

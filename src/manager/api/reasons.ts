@@ -72,7 +72,8 @@ export const REASONS = {
     ClassInvalid: 'The class has become invalid. The version in `status.class` stays in force.',
     ClassNotFound: 'The class no longer exists. The version in `status.class` stays in force.',
     NamespaceNotSelected: 'The class no longer selects the namespace. The version in `status.class` stays in force.',
-    Conflict: "The class's new version is invalid with this spec. The version in `status.class` stays in force.",
+    Conflict:
+      'The virtual cluster cannot take the fields in `status.class.heldBack`, which keep their values. The other fields of the class apply.',
   },
   DnsApplied: {
     Applied: '`spec.dns` is in effect.',
@@ -175,7 +176,8 @@ export const EVENT_REASONS = {
   'StateLost, StateOutdated, StateOrphaned, Restoring, InsufficientMemory':
     'The virtual cluster is waiting. See the condition Ready.',
   DecisionIgnored: 'The annotation `tenantry.dev/lost-state` was removed, because no incident had been reported.',
-  ClassNotApplied: 'The current version of the class cannot be used. See the condition ClassApplied.',
+  ClassNotApplied:
+    'The current version of the class, or a field of it, cannot be used. See the condition ClassApplied.',
   PodBlocked: 'The pod of a dedicated control plane cannot start. See the condition ControlPlanePod.',
   ControlPlaneExited: 'The control plane has crashed or stopped responding, and restarts. The message gives the cause.',
   PortChanged: 'The port in `status.endpoint` has changed, so earlier kubeconfigs no longer work.',
@@ -204,6 +206,7 @@ export const EVENT_REASONS = {
   Expiring: 'The virtual cluster will be deleted soon, because of `spec.ttl`.',
   Expired: 'The virtual cluster is being deleted, because of `spec.ttl`.',
   ExpiryDelayed: '`spec.ttl` cannot be applied. The message gives the cause.',
+  RetentionLowered: '`spec.backup.retention` was lowered. The message says which backups are deleted after a day.',
   QuotaExceeded: '`spec.isolation.quota` was lowered below the current usage.',
 } as const
 

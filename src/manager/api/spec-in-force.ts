@@ -53,7 +53,9 @@ function selectServerKeys(object: VirtualCluster): KubernetesSpec {
   const served = { version: status.kubernetes?.version ?? '', featureGates: status.kubernetes?.featureGates ?? {} }
   // A copy gets the current version of the class, which this cluster has rejected.
   const conflict = status.conditions?.find(({ type, reason }) => type === 'ClassApplied' && reason === 'Conflict')
-  if (conflict?.message.includes('spec.kubernetes') === true) return served
+  // Only the message of an earlier manager names the field.
+  const isHeldBack = status.class?.heldBack?.includes('kubernetes') ?? conflict?.message.includes('spec.kubernetes')
+  if (isHeldBack === true) return served
   const hasFailed = findUnappliedVersion(object) !== undefined
   // A stopped cluster has yet to try a change of its class, and overriding a class needs the verb escalate.
   const keys = findDifferences(getEffectiveSpec(object).kubernetes, status.kubernetes, hasFailed).filter(

@@ -135,13 +135,20 @@ export type ClassDefaults = Partial<Omit<VirtualClusterSpec, 'className'>>
 export interface AppliedClass {
   readonly name: string
   readonly uid: string
+  /** The last generation that the virtual cluster has taken as a whole. */
   readonly generation: number
   /** Whether the virtual cluster got the class because it was the default class. */
   readonly default?: boolean
-  /** The class's `defaults`, with its `rules`. */
+  /** The class's `defaults`, with its `rules`. With `heldBack`, the other fields are those of a later generation. */
   readonly defaults: ClassDefaults
   /** Identifies the settings of the spec that last ran with this version. */
   readonly specDigest?: string
+  /** The fields, or keys such as `sleep.afterIdle`, that keep their earlier values because the cluster cannot take the new ones. */
+  readonly heldBack?: readonly string[]
+  /** Identifies the spec's own values in the fields of `heldBack`. */
+  readonly heldBackDigest?: string
+  /** The fields or keys that have changed while the cluster was paused or asleep, until it runs with them. */
+  readonly unserved?: readonly string[]
 }
 
 export interface Condition {

@@ -1,7 +1,7 @@
 /**
  * Chooses the settings of a virtual cluster. The first candidate that is valid wins:
  * 1. the spec with the current version of its class;
- * 2. the unchanged spec with the version in `status.class`;
+ * 2. the spec with the fields of that version that fit, or with `status.class` if the version cannot be used at all;
  * 3. the last valid spec, unless its class has changed since.
  */
 import { collectClassDefaults } from '../api/class.ts'
@@ -9,7 +9,13 @@ import { getEffectiveSpec } from '../api/effective-spec.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import { applyMinimumVersion } from '../api/kubernetes.ts'
 import { listUnappliedFields } from '../api/spec-in-force.ts'
-import type { UnappliedField, VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import type {
+  AppliedClass,
+  ClassDefaults,
+  UnappliedField,
+  VirtualCluster,
+  VirtualClusterSpec,
+} from '../api/virtual-cluster.ts'
 import type { Desired } from '../lifecycle/plan.ts'
 import type { ClassProblem, ResolvedSettings, Subject } from '../runtime/context.ts'
 import { ConfigReferenceError } from '../runtime/settings/config-references.ts'
@@ -17,6 +23,14 @@ import { resolveSettings } from '../runtime/settings/resolve.ts'
 import type { ValidSpec } from '../state/valid-specs.ts'
 import { digestJson } from '../../machinery/json-digest.ts'
 import { describeClass, digestSpec, isNew, type ClassReport } from './classes/choice.ts'
+import {
+  digestHeldFields,
+  fitDefaults,
+  getFallback,
+  keepValues,
+  listWithdrawn,
+  SERVER_PATH,
+} from './classes/held-fields.ts'
 import type { ControllerContext } from './context.ts'
 
 /** Many clusters may refer to one large object, and the memory budget counts that only once. */
@@ -42,7 +56,7 @@ export async function chooseSettings(context: ControllerContext, subject: Subjec
       if (error instanceof InvalidSpecError) return error
       throw error
     })
-  const current = await resolveCurrent(subject, resolve)
+  const current = await resolveCurrent(context, subject, resolve)
   const choice = typeof current === 'string' ? await resolvePrevious(context, subject, resolve, current) : current
   if (references.size === 0) runtime.stopReading()
   else runtime.references.retain(references)
@@ -50,39 +64,89 @@ export async function chooseSettings(context: ControllerContext, subject: Subjec
 }
 
 /** Returns the problem if the spec cannot be applied. */
-async function resolveCurrent(subject: Subject, resolve: Resolve): Promise<SettingsChoice | string> {
+async function resolveCurrent(
+  { classes }: ControllerContext,
+  subject: Subject,
+  resolve: Resolve,
+): Promise<SettingsChoice | string> {
   const { object, wantedClass } = subject
-  const attempt = async (classReport?: ClassReport): Promise<SettingsChoice | string> => {
-    const spec = classReport ? getEffectiveSpec(object, classReport.applied.defaults) : object.spec
+  const attempt = async (defaults?: ClassDefaults): Promise<ResolvedSettings | string> => {
+    const spec = defaults ? getEffectiveSpec(object, defaults) : object.spec
     const resolved = await resolve(applyMinimumVersion(object, spec))
     if (resolved instanceof Error) return resolved.message
-    const settings = { ...resolved, isMinimumVersion: spec.kubernetes?.version === undefined }
-    const valid = toValidSpec(subject, settings, classReport)
-    return { spec: 'current', problem: undefined, settings, valid, ...(classReport && { classReport }) }
+    return { ...resolved, isMinimumVersion: spec.kubernetes?.version === undefined }
   }
-  if (wantedClass === undefined) return attempt()
+  /** @param judged the defaults that the cluster has taken as far as it can */
+  const choose = (settings: ResolvedSettings | string, classReport?: ClassReport, judged?: ClassDefaults) => {
+    if (typeof settings === 'string') return settings
+    const valid = toValidSpec(subject, settings, judged)
+    return { spec: 'current', problem: undefined, settings, valid, ...(classReport && { classReport }) } as const
+  }
+  if (wantedClass === undefined) return choose(await attempt())
   const inForce = object.status?.class?.name === object.spec.className ? object.status?.class : undefined
-  if ('reason' in wantedClass)
-    return inForce ? attempt(describeClass(object, inForce, wantedClass)) : `spec.className: ${wantedClass.message}`
-  const result = await attempt(describeClass(object, wantedClass))
-  const isSameVersion = inForce?.uid === wantedClass.uid && inForce.generation === wantedClass.generation
-  if (typeof result !== 'string' || inForce === undefined || isSameVersion) return result
-  const message = `the class "${wantedClass.name}" does not fit this virtual cluster: ${result}`
-  // The escalation policy checks edits against the current version, so they must not run with an older one.
-  if (inForce.specDigest !== undefined && inForce.specDigest !== digestSpec(object)) return `spec.className: ${message}`
-  return attempt(describeClass(object, inForce, { reason: 'Conflict', message } satisfies ClassProblem))
+
+  if ('reason' in wantedClass) {
+    if (inForce === undefined || hasWithdrawnValues(classes, inForce)) return `spec.className: ${wantedClass.message}`
+    const kept = cancelUnservedMove(object, inForce)
+    return choose(await attempt(kept.defaults), describeClass(object, kept, wantedClass), kept.defaults)
+  }
+
+  const fit = await fitDefaults(object, inForce, wantedClass.defaults, attempt)
+  if (typeof fit === 'string') return fit
+  const { result, defaults, heldBack, causes } = fit
+  if (heldBack.length === 0) return choose(result, describeClass(object, wantedClass), defaults)
+  const message = `the class "${wantedClass.name}" does not fit this virtual cluster: ${causes.join('; ')}`
+  const partial = { ...inForce!, defaults, heldBack, heldBackDigest: digestHeldFields(object, heldBack) }
+  if (listWithdrawn(partial, wantedClass.defaults).length > 0) return `spec.className: ${message}`
+  if (isEditUnchecked(object, inForce!, heldBack))
+    return `spec.className: ${message}. The edit of the spec cannot run with the earlier ${heldBack.join(', ')}; resolve the conflict, or undo the edit`
+  const report = describeClass(object, partial, { reason: 'Conflict', message } satisfies ClassProblem)
+  return choose(result, report, wantedClass.defaults)
 }
 
-function toValidSpec({ runtime }: Subject, settings: ResolvedSettings, classReport?: ClassReport): ValidSpec {
+/** A move cannot be undone, so a stopped cluster starts none while its class cannot confirm it. */
+function cancelUnservedMove(object: VirtualCluster, inForce: AppliedClass): AppliedClass {
+  if (inForce.unserved?.includes(SERVER_PATH) !== true) return inForce
+  const defaults = keepValues(inForce.defaults, getFallback(object, inForce), [SERVER_PATH])
+  return { ...inForce, defaults, heldBack: [...new Set([...(inForce.heldBack ?? []), SERVER_PATH])] }
+}
+
+function hasWithdrawnValues(classes: ControllerContext['classes'], applied: AppliedClass | undefined): boolean {
+  const current = applied && classes.informer?.get('', applied.name)
+  return current !== undefined && listWithdrawn(applied!, collectClassDefaults(current)).length > 0
+}
+
+/**
+ * The escalation policy checks an edit against the current version of the class. So an edit must neither cause a conflict,
+ * nor be merged with a value that is held back.
+ */
+function isEditUnchecked(object: VirtualCluster, inForce: AppliedClass, heldBack: readonly string[]): boolean {
+  const { specDigest, heldBack: before = [], heldBackDigest } = inForce
+  const guarded = heldBack.filter((path) => path !== SERVER_PATH)
+  if (guarded.length === 0 || specDigest === undefined || specDigest === digestSpec(object)) return false
+  return guarded.some((path) => !before.includes(path)) || heldBackDigest !== digestHeldFields(object, before)
+}
+
+function toValidSpec({ runtime }: Subject, settings: ResolvedSettings, defaults?: ClassDefaults): ValidSpec {
   const { init: _init, ...spec } = settings.spec
   const config = spec.authenticationFrom && settings.access.authentication?.config
   const isSmall = JSON.stringify(config ?? {}).length <= MAX_KEPT_AUTHENTICATION_BYTES
   return {
     uid: runtime.uid,
     spec,
-    ...(classReport && { classDigest: digestJson(classReport.applied.defaults) }),
+    ...(defaults && { classDigest: digestJson(defaults) }),
     ...(config && { authentication: isSmall ? config : { anonymous: { enabled: false } } }),
   }
+}
+
+function hasClassChanged(classes: ControllerContext['classes'], object: VirtualCluster, valid: ValidSpec): boolean {
+  const { className = '' } = valid.spec
+  if (className === '' || classes.informer === undefined) return false
+  const version = classes.informer.get('', className)
+  // A paused cluster that names another class does not keep this one from being deleted.
+  if (version === undefined) return className !== object.spec.className
+  if (classes.getProblem(version) !== undefined) return hasWithdrawnValues(classes, object.status?.class)
+  return digestJson(collectClassDefaults(version)) !== valid.classDigest
 }
 
 async function resolvePrevious(
@@ -93,15 +157,9 @@ async function resolvePrevious(
 ): Promise<SettingsChoice> {
   const valid = runtime.unsavedSpec ?? specs.find(runtime.id, runtime.uid)
   if (valid === undefined) return { spec: 'none', problem }
-  const { className = '' } = valid.spec
-  const version = classes.informer?.get('', className)
   // The owner could otherwise keep the grants of the earlier version by leaving the spec invalid.
-  if (
-    version &&
-    classes.getProblem(version) === undefined &&
-    digestJson(collectClassDefaults(version)) !== valid.classDigest
-  ) {
-    const consequence = `The API server is stopped until this is corrected, because the class "${className}" has changed`
+  if (hasClassChanged(classes, object, valid)) {
+    const consequence = `The API server is stopped until this is corrected, because the class "${valid.spec.className!}" has changed`
     return { spec: 'none', problem: `${problem}. ${consequence}` }
   }
   // A revocation must not wait for the correction of another field.

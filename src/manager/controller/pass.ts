@@ -19,6 +19,7 @@ import { sampleTraffic } from '../runtime/actions/traffic.ts'
 import { attributeSteps, settle, type ReconcileContext, type Subject } from '../runtime/context.ts'
 import { converge } from '../runtime/converge.ts'
 import type { ValidSpec } from '../state/valid-specs.ts'
+import { markServed, markUnserved } from './classes/held-fields.ts'
 import type { SettingsChoice } from './desired.ts'
 import { observe, observeIdleness } from './observe.ts'
 
@@ -173,17 +174,20 @@ export class Pass {
     const { object, runtime } = this.subject
     const { spec, classReport } = this.choice
     const isServing = outcome.state === 'Serving' && outcome.blocker === undefined
-    const fields = { ...outcome.fields, class: classReport?.applied }
+    const applied =
+      classReport &&
+      (isServing ? markServed(classReport.applied) : markUnserved(classReport.applied, object.status?.class))
+    const fields = { ...outcome.fields, class: applied }
     const conditions = [...(outcome.conditions ?? []), ...(classReport ? [classReport.condition] : [])]
     // Scheduled backups and the protection from deletion follow `status.class` in a stopped cluster too.
     const isStopped = outcome.state === 'Paused' || outcome.state === 'Asleep'
-    const appliesClass = isServing ? spec === 'current' : isStopped && classReport !== undefined
+    const appliesClass = (isServing || isStopped) && spec === 'current'
     await this.#write(carriedOut, appliesClass ? { ...outcome, fields, conditions } : outcome)
     this.#unreported = undefined
     if (!isServing) return
     runtime.isWakeRequested = runtime.isDataReplaced = false
     // Not before the status has the new version, or the spec would be a downgrade again.
-    const hasMoved = isVersionAccepted(object, outcome.fields?.kubernetes?.version)
+    const hasMoved = isVersionAccepted(object, outcome.fields?.version)
     const awaitsBackup = carriedOut.state !== 'Restoring' && this.#context.transfers.isRestoreRequested(object)
     const fulfilled = [WAKE_ANNOTATION, ...(hasMoved && !awaitsBackup ? [ACCEPT_VERSION_ANNOTATION] : [])]
     await this.#context.statusWriter.removeAnnotations(object, fulfilled)

@@ -8,6 +8,7 @@ import type { BackupJobOptions, BackupResult } from '../backup/scheduled/job.ts'
 import { BackupScheduler } from '../backup/scheduled/scheduler.ts'
 import { keyOf } from '../state/registry.ts'
 import type { RunIfHeld } from './queue.ts'
+import type { ReconcileContext } from '../runtime/context.ts'
 import type { StatusWriter } from '../runtime/status-writer.ts'
 import type { Runtimes } from '../runtime/runtimes.ts'
 import { describeStoredState } from '../state/outdated.ts'
@@ -22,6 +23,7 @@ export interface ScheduledBackupsOptions extends Omit<BackupJobOptions, 'now'> {
   readonly runIfHeld: RunIfHeld
   readonly clock: Clock
   readonly log: Log
+  readonly event: ReconcileContext['event']
 }
 
 export function createBackupScheduler(options: ScheduledBackupsOptions): BackupScheduler {
@@ -58,7 +60,11 @@ async function takeBackup(
   if (runtime.hasCurrentData && !transfers.hasUpload(runtime.id)) {
     // After a rollback of the store, the backups of the older data would otherwise displace this one.
     await statusWriter.raiseRevision(object, await describeStoredState(options.store, object, runtime.id))
-    return runBackup({ ...options, now: () => clock.now() }, { object, stateId: runtime.id, backup, signal })
+    const request = { object, stateId: runtime.id, backup, signal }
+    const result = await runBackup({ ...options, now: () => clock.now() }, request)
+    if (result.retentionWarning !== undefined)
+      options.event(object, 'Warning', 'RetentionLowered', result.retentionWarning)
+    return result
   }
   const isNeverStarted = runtime.state === 'Paused' && !transfers.hasUpload(runtime.id)
   if (runtime.state !== 'Blocked' && !isNeverStarted) return undefined

@@ -56,7 +56,8 @@ const LIFETIMES: Readonly<Record<Condition['type'], Lifetime>> = {
   Renewed: untilServing,
   StorePressure: untilServing,
   RulesApplied: untilServing,
-  ClassApplied: untilApplied,
+  // An outcome that sets `status.class` reports the condition too, unless the cluster has left its class.
+  ClassApplied: (outcome, facts) => untilApplied(outcome, facts) && !('class' in (outcome.fields ?? {})),
   DnsApplied: untilServing,
   Initialized: untilApplied,
   KubeconfigsWritten: untilServing,

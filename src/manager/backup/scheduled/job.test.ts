@@ -38,6 +38,7 @@ function createSubject(t) {
     now: Date.parse('2026-03-10T03:00:00Z'),
     revision: 1,
     reads: 0,
+    warnings: [],
     put(key, { metadata, ...rest }) {
       items.set(key, { metadata: { ...metadata, resourceVersion: String(++subject.revision) }, ...rest })
     },
@@ -46,8 +47,9 @@ function createSubject(t) {
     async run() {
       subject.now += 60_000
       const request = { object, stateId: 'a', backup: subject.backup, signal: t.signal }
-      const { status, retentionProblem } = await runBackup(options, request)
+      const { status, retentionProblem, retentionWarning } = await runBackup(options, request)
       assert.deepEqual([Date.parse(status.lastSuccessTime), retentionProblem], [subject.now, undefined])
+      if (retentionWarning !== undefined) subject.warnings.push(retentionWarning)
       const isStored = status.location !== object.status.backup?.location
       object.status.backup = status
       return isStored
@@ -125,4 +127,67 @@ test('runBackup applies maxAge while the cluster is unchanged', async (t) => {
   const counts = []
   for (let i = 0; i < 4; i++) counts.push(await subject.run().then(() => subject.list().length))
   assert.deepEqual(counts, [2, 2, 1, 1])
+})
+
+const DAY_MINUTES = 24 * 60
+
+/** Returns a subject with nine backups, and a function that stores one more after some minutes and counts the files. */
+async function createFilled(t, retention = { count: 100 }) {
+  const subject = createSubject(t)
+  subject.backup.retention = retention
+  const addAfter = async (minutes) => {
+    subject.now += (minutes - 1) * 60_000
+    subject.put('core/secrets/default/a', {})
+    await subject.run()
+    return subject.list().length
+  }
+  for (let i = 0; i < 9; i++) await addAfter(1)
+  return { subject, addAfter }
+}
+
+for (const [name, before, after, announced, remaining] of [
+  ['a lower count', { count: 100 }, { count: 2 }, 8, 2],
+  ['an omitted count', { count: 100 }, undefined, 3, 7],
+  ['a first maxAge', { count: 100 }, { count: 100, maxAge: '1h' }, 9, 3],
+  ['a lower maxAge with a higher count', { count: 100, maxAge: '30d' }, { count: 200, maxAge: '1h' }, 9, 3],
+] as const)
+  test(`runBackup deletes nothing for a day after ${name}, and warns once`, async (t) => {
+    const { subject, addAfter } = await createFilled(t, before)
+    const [oldest] = subject.list().sort()
+    subject.backup.retention = after
+    assert.deepEqual([await addAfter(1), await addAfter(DAY_MINUTES - 1), await addAfter(1)], [10, 11, remaining])
+    assert.equal(subject.warnings.length, 1)
+    assert.ok(subject.warnings[0].includes(`deletes ${announced} of the present backups (from ${oldest} to`))
+    assert.equal(subject.object.status.backup.pendingRetention, undefined)
+  })
+
+test('runBackup starts the day again for a still lower retention, and ends it for the earlier one', async (t) => {
+  const { subject, addAfter } = await createFilled(t, { count: 9 })
+  const setCount = (count, minutes) => ((subject.backup.retention = { count }), addAfter(minutes))
+  assert.deepEqual([await setCount(5, 1), await setCount(2, DAY_MINUTES), await setCount(9, 1)], [10, 11, 9])
+  assert.deepEqual([await setCount(2, DAY_MINUTES), await setCount(3, 1), await setCount(3, DAY_MINUTES)], [10, 11, 3])
+  assert.equal(subject.warnings.length, 3)
+})
+
+test('runBackup waits a day before the first deletion if the status has no retention', async (t) => {
+  const { subject, addAfter } = await createFilled(t)
+  delete subject.object.status.backup.retention
+  subject.backup.retention = undefined
+  assert.deepEqual([await addAfter(1), await addAfter(DAY_MINUTES)], [10, 7])
+  assert.match(subject.warnings.join(), /^the earlier spec\.backup\.retention is unknown/)
+})
+
+test('runBackup continues a stored delay, but not one that a wrong clock has written', async (t) => {
+  for (const [notBefore, counts] of [
+    ['2026-03-10T04:00:00Z', [10, 2, 2]],
+    ['2034-03-10T04:00:00Z', [10, 11, 2]],
+  ]) {
+    const { subject, addAfter } = await createFilled(t)
+    subject.backup.retention = { count: 2 }
+    Object.assign(subject.object.status.backup, {
+      retention: { count: 100, maxAge: 'never' },
+      pendingRetention: { count: 2, maxAge: 'never', notBefore },
+    })
+    assert.deepEqual([await addAfter(1), await addAfter(60), await addAfter(DAY_MINUTES)], counts)
+  }
 })

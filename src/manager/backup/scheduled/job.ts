@@ -13,12 +13,13 @@ import { InvalidSpecError } from '../../api/errors.ts'
 import type { StateId } from '../../api/ids.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { BackupDirectory } from '../storage/contract.ts'
-import { formatFileName, parseFileNames, selectExpired, type BackupFile } from '../storage/file-names.ts'
+import { formatFileName, parseFileNames, type BackupFile } from '../storage/file-names.ts'
 import { readCredentials, type S3Credentials } from '../storage/s3-client.ts'
 import { S3Directory } from '../storage/s3.ts'
 import { VolumeDirectory } from '../storage/volume.ts'
 import type { Transfers } from '../transfers.ts'
 import { ContentHash } from './content-hash.ts'
+import { planRetention, recordRaise, withRetention } from './retention.ts'
 import { hashJson, hashSettings } from './settings.ts'
 import { getKeyspaceId } from '../../state/keyspaces.ts'
 import type { Store } from '../../../store/contract.ts'
@@ -45,6 +46,8 @@ export interface BackupResult {
   readonly status: BackupStatus
   /** Why earlier backups could not be deleted. */
   readonly retentionProblem?: string
+  /** What a lowered retention will delete. Only the first backup after the change has it. */
+  readonly retentionWarning?: string
 }
 
 /** Bounds the time for which a slow endpoint occupies one of the scheduler's slots. */
@@ -56,13 +59,17 @@ let lookup: Lookup | undefined
 export async function runBackup(options: BackupJobOptions, request: BackupRequest): Promise<BackupResult> {
   const signal = AbortSignal.any([request.signal, AbortSignal.timeout(TIMEOUT_MS)])
   const directory = await openDirectory(options, { ...request, signal })
-  const { file, status } = await storeUnlessUnchanged(options, { ...request, signal }, directory)
+  const { file, status: stored } = await storeUnlessUnchanged(options, { ...request, signal }, directory)
+  const last = request.object.status?.backup
+  let status = withRetention(stored, recordRaise(last, request.backup.retention))
   try {
     const names = await directory.list()
     if (!names.includes(file.name)) throw new Error('the storage does not list the new backup')
-    for (const expired of selectExpired(names, file, request.backup.retention, Date.parse(status.lastSuccessTime)))
-      await directory.remove(expired)
-    return { status }
+    const now = Date.parse(status.lastSuccessTime)
+    const { record, expired, warning } = planRetention({ last, wanted: request.backup.retention, names, file, now })
+    status = withRetention(stored, record)
+    for (const name of expired) await directory.remove(name)
+    return { status, ...(warning !== undefined && { retentionWarning: warning }) }
   } catch (error) {
     return { status, retentionProblem: (error as Error).message }
   }

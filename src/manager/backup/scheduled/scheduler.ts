@@ -16,6 +16,7 @@ import type { ConditionUpdate } from '../../api/reasons.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import { keyOf } from '../../state/registry.ts'
 import type { BackupResult } from './job.ts'
+import { describeDelay, needsRetentionReview } from './retention.ts'
 import { computeDueTime } from './settings.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
@@ -146,8 +147,11 @@ export class BackupScheduler {
     try {
       const dueAt = computeDueTime(backup, getLast(entry), now)
       const reason = entry.report === undefined ? findCondition(object)?.reason : entry.report.condition?.[2]
-      // After a failure, only another attempt can clear the condition.
-      entry.dueAt = reason === 'Succeeded' || reason === 'RetentionFailed' ? dueAt : Math.min(dueAt, now)
+      // After a failure, only another attempt can clear the condition. A storage that cannot be listed allows no review.
+      const isSettled =
+        reason === 'RetentionFailed' ||
+        (reason === 'Succeeded' && !needsRetentionReview(getLast(entry), backup.retention))
+      entry.dueAt = isSettled ? dueAt : Math.min(dueAt, now)
       if (entry.dueAt <= now) entry.dueAt = Math.min(entry.dueAt, before)
     } catch (error) {
       this.#recordFailure(entry, error)
@@ -245,7 +249,10 @@ export class BackupScheduler {
 
 function describeSuccess({ status, retentionProblem }: BackupResult): ConditionUpdate {
   const stored = `the last backup is ${status.location}`
-  if (retentionProblem === undefined) return ['BackedUp', 'True', 'Succeeded', stored]
+  if (retentionProblem === undefined) {
+    const delay = status.pendingRetention === undefined ? '' : `; ${describeDelay(status.pendingRetention)}`
+    return ['BackedUp', 'True', 'Succeeded', stored + delay]
+  }
   const cause = retentionProblem.slice(0, MAX_MESSAGE_LENGTH)
   return ['BackedUp', 'False', 'RetentionFailed', `${stored}, but earlier ones cannot be deleted: ${cause}`]
 }

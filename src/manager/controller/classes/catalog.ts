@@ -127,4 +127,4 @@ export class ClassCatalog {
   }
 }
 
-const getVersion = ({ metadata }: VirtualClusterClass): string => `${metadata.uid!}/${metadata.generation!}`
+export const getVersion = ({ metadata }: VirtualClusterClass): string => `${metadata.uid!}/${metadata.generation!}`

@@ -2,7 +2,7 @@
  * Finds the class of a virtual cluster.
  *
  * `status.class` holds the version of the class that is in force. A cluster keeps that version, also across restarts of
- * the manager, until it has run with a newer one.
+ * the manager, until it has taken a newer one. held-fields.ts decides about a version that fits only in part.
  */
 import { digestJson } from '../../../machinery/json-digest.ts'
 import { collectClassDefaults } from '../../api/class.ts'
@@ -18,6 +18,7 @@ import { readStop } from '../../api/lifecycle.ts'
 import type { ConditionUpdate } from '../../api/reasons.ts'
 import type { AppliedClass, VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { IdentifiedState } from '../../state/identify.ts'
+import { keepValues } from './held-fields.ts'
 import { explainUnusableClass } from './validation.ts'
 import type { ClassProblem } from '../../runtime/context.ts'
 import { resources } from '../../../client/resources.ts'
@@ -102,7 +103,8 @@ export async function findRestoreTarget(
       throw new InvalidSpecError(`spec.className of VirtualCluster ${namespace}/${name}: ${version.message}`)
     version = object.status.class
   }
-  return describe(getEffectiveSpec(object, version.defaults))
+  const { defaults = {}, heldBack = [] } = object.status?.class?.name === className ? object.status.class : {}
+  return describe(getEffectiveSpec(object, keepValues(version.defaults, defaults, heldBack)))
 }
 
 async function findVersion(
@@ -157,11 +159,14 @@ export interface ClassReport {
 export function describeClass(object: VirtualCluster, version: AppliedClass, problem?: ClassProblem): ClassReport {
   const applied = { ...version, specDigest: digestSpec(object) }
   const inForce = `generation ${applied.generation} of the class "${applied.name}"`
-  if (problem !== undefined)
-    return {
-      applied,
-      condition: ['ClassApplied', 'False', problem.reason, `${problem.message}. The virtual cluster keeps ${inForce}`],
-    }
+  if (problem !== undefined) {
+    const kept =
+      problem.reason === 'Conflict'
+        ? `holds back ${applied.heldBack!.join(', ')}, and takes the other fields of the class`
+        : `keeps ${inForce}`
+    const message = `${problem.message}. The virtual cluster ${kept}`
+    return { applied, condition: ['ClassApplied', 'False', problem.reason, message] }
+  }
   const overrides = listOverrides(object, applied.defaults)
   const except = overrides.length === 0 ? '' : `, except where the spec overrides it: ${overrides.join(', ')}`
   return { applied, condition: ['ClassApplied', 'True', 'Applied', `${inForce} is in force${except}`] }

@@ -13,13 +13,14 @@ import {
   type CLASS_REASONS,
   type ClassCondition,
   type VirtualClusterClass,
+  type VirtualClusterClassStatus,
 } from '../../api/class.ts'
 import { withConditions } from '../../api/conditions.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { ClassTable } from '../../escalation/class-expressions.ts'
 import { ClassPolicy } from '../../escalation/class-policy.ts'
 import { keyOf } from '../../state/registry.ts'
-import { getNamespaceSelector, type ClassCatalog } from './catalog.ts'
+import { getNamespaceSelector, getVersion, type ClassCatalog } from './catalog.ts'
 
 export interface ClassControllerOptions {
   readonly host: Client
@@ -36,6 +37,8 @@ type Readiness = readonly [reason: keyof typeof CLASS_REASONS, message: string]
 const KEY = 'classes'
 const CLASS_INDEX = 'class'
 const MAX_LISTED_NAMES = 10
+/** A change of a class reaches thousands of clusters, which must not cause as many writes of its status. */
+const RECOUNT_DELAY_MS = 500
 const TOO_LARGE =
   'the class is too large for it, so users need the verb "escalate" to set further fields; move inline content of spec.defaults into ConfigMaps, or delete other classes'
 
@@ -60,6 +63,8 @@ export class ClassController {
       virtualClusters.onEvent((event) => {
         const before = event.type === 'update' ? listUsedClasses(event.old) : NO_CLASSES
         if (!equalJson(before, listUsedClasses(event.object))) this.#enqueue()
+        else if (event.type === 'update' && identifyVersion(event.old) !== identifyVersion(event.object))
+          this.#options.queue.addAfter(KEY, KEY, KEY, RECOUNT_DELAY_MS)
       }),
     )
     this.#enqueue()
@@ -104,7 +109,9 @@ export class ClassController {
       const users = this.#options.virtualClusters.byIndex(CLASS_INDEX, object.metadata.name!)
       await this.#setFinalizer(object, users.length > 0)
       const policyError = await findPolicyError(object.metadata.name!)
-      await this.#writeStatus(object, users.length, this.#describe(object, users, policyError))
+      const behind = users.filter((user) => isBehind(user, object))
+      const counts = { virtualClusters: users.length, virtualClustersBehind: behind.length }
+      await this.#writeStatus(object, counts, this.#describe(object, users, behind, policyError))
     })
     for (const result of await Promise.allSettled([policy, ...updates]))
       if (result.status === 'rejected') throw result.reason
@@ -123,19 +130,22 @@ export class ClassController {
     }
   }
 
-  #describe(object: VirtualClusterClass, users: readonly VirtualCluster[], policyError: string | undefined): Readiness {
-    if (object.metadata.deletionTimestamp !== undefined && users.length > 0) {
-      const more = users.length > MAX_LISTED_NAMES ? ` and ${users.length - MAX_LISTED_NAMES} more` : ''
-      const names = users.map(keyOf).sort().slice(0, MAX_LISTED_NAMES).join(', ') + more
+  #describe(
+    object: VirtualClusterClass,
+    users: readonly VirtualCluster[],
+    behind: readonly VirtualCluster[],
+    policyError: string | undefined,
+  ): Readiness {
+    if (object.metadata.deletionTimestamp !== undefined && users.length > 0)
       return [
         'InUse',
-        `the class cannot be deleted while it is used by ${names}; delete them or change their spec.className`,
+        `the class cannot be deleted while it is used by ${listNames(users)}; delete them or change their spec.className, and correct what their condition SpecValid reports`,
       ]
-    }
     const problem = this.#options.catalog.getProblem(object)
     if (problem !== undefined) return ['Invalid', problem]
     if (policyError !== undefined) return ['PolicyOutdated', `cannot update the escalation policy: ${policyError}`]
-    return ['Valid', 'virtual clusters can use the class']
+    const exception = `; see the conditions of those that are behind: ${listNames(behind)}`
+    return ['Valid', `virtual clusters can use the class${behind.length === 0 ? '' : exception}`]
   }
 
   async #setFinalizer({ metadata }: VirtualClusterClass, isUsed: boolean): Promise<void> {
@@ -148,13 +158,13 @@ export class ClassController {
 
   async #writeStatus(
     { metadata, status: before }: VirtualClusterClass,
-    virtualClusters: number,
+    counts: Pick<VirtualClusterClassStatus, 'virtualClusters' | 'virtualClustersBehind'>,
     [reason, message]: Readiness,
   ): Promise<void> {
     const at = { now: this.#options.now(), generation: metadata.generation ?? 1 }
     const update = ['Ready', reason === 'Valid' ? 'True' : 'False', reason, message] as const
     const conditions = withConditions<ClassCondition>(before?.conditions ?? [], [update], at)
-    const status = { virtualClusters, observedGeneration: at.generation, conditions }
+    const status = { ...counts, observedGeneration: at.generation, conditions }
     if (!equalJson(status, before))
       await this.#patch(metadata.name!, { metadata: { uid: metadata.uid }, status }, 'status')
   }
@@ -169,9 +179,30 @@ export class ClassController {
 
 const NO_CLASSES: readonly string[] = []
 
-/** A virtual cluster that the manager has rejected does not hold the class that it only names. */
+/**
+ * A virtual cluster that the manager has rejected does not hold the class that it only names. A paused cluster may never
+ * start again, so it does not hold the class that it has left.
+ */
 function listUsedClasses({ spec, status }: VirtualCluster): readonly string[] {
   const applied = status?.class?.name
-  const named = status?.phase === 'Failed' || spec.className === applied ? undefined : spec.className
-  return [applied, named].filter((name) => name !== undefined)
+  if (spec.className === applied) return applied === undefined ? NO_CLASSES : [applied]
+  const isRejected = status?.phase === 'Failed' || status?.conditions?.some(({ type }) => type === 'SpecValid') === true
+  // The manager writes a default class into the spec again.
+  const hasLeft = spec.paused === true && (spec.className !== undefined || status?.class?.default !== true)
+  return [hasLeft ? undefined : applied, isRejected ? undefined : spec.className].filter((name) => name !== undefined)
+}
+
+/** Returns undefined for a virtual cluster that has no class, or holds back a field. */
+function identifyVersion({ status }: VirtualCluster): string | undefined {
+  const applied = status?.class
+  return applied === undefined || applied.heldBack !== undefined ? undefined : `${applied.uid}/${applied.generation}`
+}
+
+/** A virtual cluster that is yet to get its first version of the class is not behind. */
+const isBehind = (user: VirtualCluster, object: VirtualClusterClass): boolean =>
+  user.status?.class?.name === object.metadata.name && identifyVersion(user) !== getVersion(object)
+
+function listNames(clusters: readonly VirtualCluster[]): string {
+  const more = clusters.length > MAX_LISTED_NAMES ? ` and ${clusters.length - MAX_LISTED_NAMES} more` : ''
+  return clusters.map(keyOf).sort().slice(0, MAX_LISTED_NAMES).join(', ') + more
 }

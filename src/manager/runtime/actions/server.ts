@@ -2,6 +2,7 @@
 import { equalJson } from '../../../machinery/equality.ts'
 import type { Owner } from '../../../syncer/host/control-plane-services.ts'
 import {
+  allowsMove,
   describeServer,
   isDecisionPending,
   RETRY_VERSION_ANNOTATION,
@@ -125,7 +126,8 @@ function findPrevious(
     return equalJson(server, wanted) ? undefined : { server }
   }
   const hasSubstitute = isMinimumVersion === true && wanted !== undefined && wanted.featureGates === undefined
-  return hasSubstitute ? { server: undefined, isSubstitute: true } : undefined
+  const mayGetData = status?.dataVersion === undefined || allowsMove(object, status.dataVersion, undefined)
+  return hasSubstitute && mayGetData ? { server: undefined, isSubstitute: true } : undefined
 }
 
 function addCondition(placed: Placed, status: 'True' | 'False', reason: Cause['reason'], message: string): Placed {
