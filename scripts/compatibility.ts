@@ -20,15 +20,19 @@ import { resources } from '../src/client/resources.ts'
 import { DUMP_FILE, startInstallation } from '../test/compatibility/installation.ts'
 import {
   application,
+  BUNDLE,
+  BUNDLED,
   CLASS_CHANGE,
   closeAll,
   DEFAULT_CLASS,
+  listInitSecrets,
   PAUSED_FORK,
   PODS,
   SLEEPING_FORK,
   takeSnapshot,
   TENANTS,
   TOKEN,
+  UNSYNCED_INGRESS,
   widget,
   widgets,
   type Recording,
@@ -96,6 +100,8 @@ async function createTenants(cli: Tenantry, host: HttpsClient): Promise<Recordin
   if (hasClasses) await host.patch(resources.virtualclusterclasses, 'team', { type: 'merge', body: CLASS_CHANGE })
   if (hasClasses) await run(cli, `fork red ${PAUSED_FORK} --paused`)
   if (hasTtl) await createSleepingFork(cli, host)
+  const splitsContent = (await cli.run('help orphans')).code === 0
+  const bundle = splitsContent && { bundle: await createBundled(cli, host) }
   // Syncing has settled when two consecutive reads of both sides are equal.
   let before = ''
   const picture = await eventually('the cluster is idle', async () => {
@@ -114,7 +120,7 @@ async function createTenants(cli: Tenantry, host: HttpsClient): Promise<Recordin
   if (!hasTtl) return { picture, kubeconfigs, tokens }
   const { expiry } = (await host.get(resources.virtualclusters, 'red', at))['status']
   const sleepingKubeconfig = await readKubeconfig(host, SLEEPING_FORK)
-  return { picture, kubeconfigs, tokens, lifecycle: { expiry, revokedKubeconfig, sleepingKubeconfig } }
+  return { picture, kubeconfigs, tokens, lifecycle: { expiry, revokedKubeconfig, sleepingKubeconfig }, ...bundle }
 }
 
 /** Gives `red` initial content, new credentials, and a time to live that the wall clock will have passed in a test. */
@@ -137,6 +143,21 @@ async function createSleepingFork(cli: Tenantry, host: HttpsClient): Promise<voi
     const { status } = await host.get(resources.virtualclusters, SLEEPING_FORK, at)
     return status.phase === 'Sleeping'
   })
+}
+
+async function createBundled(cli: Tenantry, host: HttpsClient): Promise<NonNullable<Recording['bundle']>> {
+  const file = join(cli.home, 'bundle.json')
+  writeFileSync(file, JSON.stringify(BUNDLE))
+  await run(cli, `create ${BUNDLED} --init ${file}`)
+  const kubeconfig = await readKubeconfig(host, BUNDLED)
+  const tenant = new HttpsClient(parseKubeconfig(kubeconfig))
+  await tenant.create(resources.ingresses, UNSYNCED_INGRESS, { namespace: 'default' })
+  await tenant.close()
+  await eventually(`${BUNDLED} counts its Ingress`, async () => {
+    const { status } = await host.get(resources.virtualclusters, BUNDLED, at)
+    return status.unsyncedObjects === 1
+  })
+  return { secrets: await listInitSecrets(host), kubeconfig }
 }
 
 async function fill(tenant: HttpsClient): Promise<void> {

@@ -6,7 +6,7 @@
  */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
-import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
@@ -20,12 +20,16 @@ import { PostgresServer, query, skipWithoutPostgres } from '../support/postgres.
 import { Tenantry } from '../support/tenantry.ts'
 import { DUMP_FILE, startInstallation, unpackRecording } from './installation.ts'
 import {
+  BUNDLE,
+  BUNDLED,
   closeAll,
+  listInitSecrets,
   PAUSED_FORK,
   PODS,
   SLEEPING_FORK,
   takeSnapshot,
   TENANTS,
+  UNSYNCED_INGRESS,
   widget,
   widgets,
   type Snapshot,
@@ -33,7 +37,7 @@ import {
 } from './tenants.ts'
 
 const MANAGED = { labelSelector: 'tenantry.dev/managed-by=tenantry' }
-const OLDEST_AND_NEWEST = ['2f898dd/killed.tar.br', 'e01c31d/clean.tar.br']
+const OLDEST_AND_NEWEST = ['2f898dd/killed.tar.br', 'c46d4b5/clean.tar.br']
 const others = process.env['TENANTRY_RECORDINGS'] === 'all' ? globSync('*/*.tar.br', { cwd: import.meta.dirname }) : []
 /** Without root, the namespace maps only one user, as root, and PostgreSQL does not run as root. */
 const hasOneUser = readFileSync('/proc/self/uid_map', 'utf8').endsWith(' 1\n')
@@ -94,6 +98,8 @@ for (const archive of new Set([...OLDEST_AND_NEWEST, ...others.sort()])) {
         assert.equal((await cli.run(`delete ${SLEEPING_FORK}`)).code, 0)
       }
 
+      if (then.bundle !== undefined) await checkBundle(cli, host, then.bundle)
+
       assert.equal((await cli.run(`delete ${TENANTS.map(({ name }) => name).join(' ')}`)).code, 0)
       const kinds = ['pods', 'services', 'configmaps', 'secrets', 'namespaces'] as const
       for (const kind of kinds) assert.deepEqual((await host.list(resources[kind], MANAGED)).items, [])
@@ -142,6 +148,40 @@ async function checkLifecycle(host: HttpsClient, then: NonNullable<Recording['li
   )
   assert.equal((await readStatus(SLEEPING_FORK)).phase, 'Sleeping')
   await eventually(`a request wakes ${SLEEPING_FORK}`, () => readUsername(parseKubeconfig(then.sleepingKubeconfig)))
+}
+
+async function checkBundle(cli: Tenantry, host: HttpsClient, then: NonNullable<Recording['bundle']>): Promise<void> {
+  const at = { namespace: 'default' }
+  const countUnsynced = async () =>
+    (await host.get(resources.virtualclusters, BUNDLED, { namespace: 'tenantry' }))['status'].unsyncedObjects
+  const tenant = new HttpsClient(parseKubeconfig(then.kubeconfig))
+  await using _ = { [Symbol.asyncDispose]: () => tenant.close() }
+  await eventually('the Ingress is counted', async () => (await countUnsynced()) === 1)
+  await tenant.delete(resources.ingresses, UNSYNCED_INGRESS.metadata.name!, at)
+
+  // A further manifest makes the manager read the recorded Secrets, which the command must recognize as its own.
+  assert.equal(then.secrets.length, 2)
+  const [bundle, further] = [join(cli.home, 'bundle.json'), join(cli.home, 'further.yaml')]
+  writeFileSync(bundle, JSON.stringify(BUNDLE))
+  const upgrade = async (flags: string) => {
+    const { code, stderr } = await cli.run(`create ${BUNDLED} --upgrade --init ${bundle} ${flags}`.trim())
+    assert.equal(code, 0, stderr)
+  }
+  await upgrade('')
+  assert.deepEqual(await listInitSecrets(host), then.secrets)
+  await tenant.delete(resources.configmaps, 'a', at)
+  writeFileSync(further, '{apiVersion: v1, kind: ConfigMap, metadata: {name: further}}')
+  await upgrade(`--init ${further}`)
+  assert.ok((await listInitSecrets(host)).some((secret) => then.secrets.includes(secret)))
+  await tenant.get(resources.configmaps, 'further', at)
+  // The record of what was applied still holds, so the deleted object does not return.
+  await assert.rejects(tenant.get(resources.configmaps, 'a', at), (error) => isReason(error, 'NotFound'))
+  for (const { metadata, data } of BUNDLE.items.slice(1))
+    assert.deepEqual((await tenant.get(resources.configmaps, metadata.name!, at))['data'], data)
+
+  await eventually('the Ingress is no longer counted', async () => (await countUnsynced()) === undefined)
+  assert.equal((await cli.run(`delete ${BUNDLED}`)).code, 0)
+  await eventually('the Secrets are deleted', async () => (await listInitSecrets(host)).length === 0)
 }
 
 function lines({ tenants, pods, services, records = [] }: Snapshot): string[] {

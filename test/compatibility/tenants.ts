@@ -18,6 +18,20 @@ export const PAUSED_FORK = 'pink'
 /** A fork of `red` that is asleep, in versions that have a time to live. */
 export const SLEEPING_FORK = 'brown'
 
+/** In versions that split initial content: a cluster whose content needs two Secrets, with an Ingress that is not synced. */
+export const BUNDLED = 'white'
+
+const LARGE_TEXT = 'é'.repeat(200_000)
+export const BUNDLE = {
+  apiVersion: 'v1',
+  kind: 'List',
+  items: ['a', 'b', 'c'].map((name) => object('v1', 'ConfigMap', name, { data: { text: LARGE_TEXT } })),
+}
+
+export const UNSYNCED_INGRESS = object('networking.k8s.io/v1', 'Ingress', 'shop', {
+  spec: { ingressClassName: 'unknown', defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
+})
+
 /** The default class of all tenants, if the recorded version has classes. Its features keep state on the host. */
 export const DEFAULT_CLASS: KubeObject = {
   metadata: { name: 'team', annotations: { 'tenantry.dev/is-default-class': 'true' } },
@@ -216,6 +230,17 @@ export interface Recording {
     readonly revokedKubeconfig: string
     readonly sleepingKubeconfig: string
   }
+  /** Absent in versions that do not split initial content. */
+  readonly bundle?: {
+    /** The result of {@link listInitSecrets}. */
+    readonly secrets: readonly string[]
+    readonly kubeconfig: string
+  }
+}
+
+export async function listInitSecrets(host: Client): Promise<string[]> {
+  const { items } = await host.list(resources.secrets, { namespace: 'tenantry' })
+  return items.filter(({ metadata }) => metadata.name!.startsWith(`${BUNDLED}-init-`)).map(text)
 }
 
 export async function closeAll(clients: Readonly<Record<string, Client>>): Promise<void> {

@@ -5,7 +5,7 @@ import { mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { readOwnVersion } from '../../src/operations/version.ts'
-import { buildEarlierCommit, REPOSITORY } from '../support/earlier-commit.ts'
+import { buildEarlierCommit, LAST_RELEASE, REPOSITORY } from '../support/earlier-commit.ts'
 import { eventually } from '../support/eventually.ts'
 import { images } from '../support/node/images.ts'
 import { adminOf } from '../support/node/manager.ts'
@@ -15,9 +15,10 @@ import { goProgram } from '../support/programs.ts'
 import { RELEASE, SKIP_WITHOUT_RELEASE } from '../support/release.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
-const EARLIER = 'e01c31d0bf16ebc7920b2356c94ff925c4c36f84'
 const skip = SKIP_WITHOUT_RELEASE || skipWithoutNode()
 const version = readOwnVersion()
+/** Each commit, with the version that its manager reports. */
+const EARLIER = { e01c31d0bf16ebc7920b2356c94ff925c4c36f84: 'unknown', [LAST_RELEASE]: '0.1.0' }
 
 /** A directory on the node, because there is no dynamic provisioning. */
 const VOLUME = {
@@ -82,24 +83,29 @@ test('the released chart installs from a registry with one command, and a tenant
   await runPod('first')
 })
 
-test('the released CLI upgrades an earlier installation without restarting a pod', { skip }, async (t) => {
-  const earlier = buildEarlierCommit(EARLIER)
-  const { node, shell, runPod, assertReleaseRuns } = await startHost(t)
-  await node.importImage(earlier.image)
-  await shell(`${process.execPath} ${earlier.bin} install --image ${REPOSITORY}:${earlier.tag} --timeout 600`)
-  await shell(`${process.execPath} ${earlier.bin} create team-a --timeout 600`)
-  await runPod('first')
-  const listContainers = () =>
-    shell(
-      "kubectl get pods -A -l tenantry.dev/managed-by -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'",
-    )
-  const before = await listContainers()
-  assert.match(before, /^containerd:\S+$/)
-  assert.equal(JSON.parse(await shell('tenantry version -o json')).manager, 'unknown')
+for (const [commit, earlierVersion] of Object.entries(EARLIER))
+  test(
+    `the released CLI upgrades an installation of ${commit.slice(0, 8)} without restarting a pod`,
+    { skip },
+    async (t) => {
+      const earlier = buildEarlierCommit(commit)
+      const { node, shell, runPod, assertReleaseRuns } = await startHost(t)
+      await node.importImage(earlier.image)
+      await shell(`${process.execPath} ${earlier.bin} install --image ${REPOSITORY}:${earlier.tag} --timeout 600`)
+      await shell(`${process.execPath} ${earlier.bin} create team-a --timeout 600`)
+      await runPod('first')
+      const listContainers = () =>
+        shell(
+          "kubectl get pods -A -l tenantry.dev/managed-by -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'",
+        )
+      const before = await listContainers()
+      assert.match(before, /^containerd:\S+$/)
+      assert.equal(JSON.parse(await shell('tenantry version -o json')).manager, earlierVersion)
 
-  await shell('tenantry install --timeout 600')
-  await assertReleaseRuns()
-  // The second pod shows that the new syncer has started.
-  await runPod('second')
-  assert.ok((await listContainers()).split(' ').includes(before))
-})
+      await shell('tenantry install --timeout 600')
+      await assertReleaseRuns()
+      // The second pod shows that the new syncer has started.
+      await runPod('second')
+      assert.ok((await listContainers()).split(' ').includes(before))
+    },
+  )
