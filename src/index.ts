@@ -32,6 +32,18 @@ export {
   type CreateVirtualClusterOptions,
   type ForkOptions,
 } from './in-process/virtual-clusters.ts'
-export { backupVirtualCluster, listBackups, restoreVirtualCluster } from './in-process/backups.ts'
-export type { BackupLocation, ClusterSelection, RestoreOptions, StoredBackup, User } from './in-process/options.ts'
+export {
+  backupVirtualCluster,
+  listBackups,
+  restoreVirtualCluster,
+  type RestoredVirtualCluster,
+} from './in-process/backups.ts'
+export type {
+  BackupLocation,
+  ClusterSelection,
+  RestoreOptions,
+  RestoreResult,
+  StoredBackup,
+  User,
+} from './in-process/options.ts'
 export type { AddedUser } from './in-process/users.ts'

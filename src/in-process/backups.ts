@@ -5,7 +5,7 @@ import { readCurrent } from '../manager/api/operations.ts'
 import { runCommand, TIMEOUT_SECONDS } from './commands.ts'
 import { openHandle, openOnHost, type ClusterReference, type TestVirtualCluster } from './handle.ts'
 import type { HostCluster } from './host.ts'
-import type { BackupLocation, RestoreOptions, StoredBackup } from './options.ts'
+import type { BackupLocation, RestoreOptions, RestoreResult, StoredBackup } from './options.ts'
 import { listUnknownOptions, LOCATION_OPTIONS, RESTORE_OPTIONS } from './unknown-options.ts'
 
 /** Writes a backup, which contains private keys and Secrets. An existing file is replaced. */
@@ -38,18 +38,26 @@ export async function listBackups({
   })
 }
 
+export interface RestoredVirtualCluster extends TestVirtualCluster {
+  readonly restored: RestoreResult
+}
+
 /** Restores one virtual cluster from a backup, as `tenantry restore` does. Disposing of the result deletes the cluster. */
 export async function restoreVirtualCluster(
   options: RestoreOptions & { readonly host?: HostCluster },
-): Promise<TestVirtualCluster> {
-  const [{ spoolBackup }, { restoreBackup, selectBackups }] = await Promise.all([
-    import('../operations/backup/spool.ts'),
-    import('../operations/backup/restore.ts'),
-  ])
+): Promise<RestoredVirtualCluster> {
+  const [{ spoolBackup }, { selectBackups }, { checkRestore, planRestore }, { applyPlan }, { formatBindingAdvice }] =
+    await Promise.all([
+      import('../operations/backup/spool.ts'),
+      import('../operations/backup/restore.ts'),
+      import('../operations/backup/plan.ts'),
+      import('../operations/backup/restore-all.ts'),
+      import('../cluster/backup/newer-volumes.ts'),
+    ])
   const { from, name, identity, env = process.env } = options
   return openOnHost(options.host, async (cluster) => {
     for (const warning of listUnknownOptions(options, RESTORE_OPTIONS)) cluster.reporting.warn(warning)
-    const restored = await runCommand(cluster, async (host) => {
+    const { object, result } = await runCommand(cluster, async (host) => {
       // For the command, "-" is standard input.
       const location = from === '-' ? resolve(from) : from
       using spool = await spoolBackup({ env, identity, notify: host.notify }, location, 'the option identity')
@@ -58,12 +66,17 @@ export async function restoreVirtualCluster(
         const names = found.map(({ head: { virtualCluster } }) => `${virtualCluster.namespace}/${virtualCluster.name}`)
         throw new Error(`${from} has several virtual clusters (${names.join(', ')}); select one with the option name`)
       }
-      return await restoreBackup(host, found[0]!, {
-        ...options,
-        newVolumesOption: 'the option newVolumes',
-        timeoutSeconds: TIMEOUT_SECONDS,
-      })
+      const settings = { ...options, newVolumesOption: 'the option newVolumes', timeoutSeconds: TIMEOUT_SECONDS }
+      const plan = await planRestore(host, await checkRestore(host, found[0]!, settings), settings)
+      return await applyPlan(host, plan, settings)
     })
-    return openHandle(cluster, restored)
+    const { changes, newerVolumes, lostClaims } = result
+    const named = newerVolumes.map(({ kind, name, owner, outcome }) => ({ kind, name, owner, outcome }))
+    const restored: RestoreResult = {
+      newerVolumes: typeof changes === 'string' ? undefined : named,
+      bindingAdvice: formatBindingAdvice(newerVolumes),
+      lostClaims,
+    }
+    return Object.assign(await openHandle(cluster, object), { restored })
   })
 }

@@ -38,10 +38,10 @@ export interface ClusterReference {
 }
 
 /** Without a host, this starts one that is disposed of with the virtual cluster. */
-export async function openOnHost(
+export async function openOnHost<T extends TestVirtualCluster>(
   given: HostCluster | undefined,
-  open: (host: HostCluster) => Promise<TestVirtualCluster>,
-): Promise<TestVirtualCluster> {
+  open: (host: HostCluster) => Promise<T>,
+): Promise<T> {
   if (given !== undefined) return open(given)
   const cleanup = new AsyncDisposableStack()
   try {

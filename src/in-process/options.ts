@@ -92,7 +92,7 @@ export interface StoredBackup {
 export interface RestoreOptions extends BackupLocation {
   /** Selects one virtual cluster of a file that has several: `NAME` or `NAMESPACE/NAME`. */
   readonly name?: string
-  /** Restores a copy with this name and new keys. @default the cluster of the recorded name is replaced or created */
+  /** Restores a copy with this name and new keys, even if it is the recorded name. @default the cluster of the recorded name is replaced or created */
   readonly as?: string
   /** Another namespace makes a copy too. @default the namespace recorded in the backup */
   readonly namespace?: string
@@ -104,6 +104,27 @@ export interface RestoreOptions extends BackupLocation {
   readonly acceptVersion?: string
   /** The file with the private key of age for an encrypted backup. */
   readonly identity?: string
+}
+
+/** What a restore has done with the volumes of a virtual cluster. */
+export interface RestoreResult {
+  /**
+   * The volumes and snapshot contents whose claim or snapshot is newer than the backup. Undefined if the cluster's data
+   * could not be read before the restore, as after its loss.
+   */
+  readonly newerVolumes:
+    | readonly {
+        readonly kind: 'PersistentVolume' | 'VolumeSnapshotContent'
+        readonly name: string
+        /** The claim or snapshot that the restore has removed. */
+        readonly owner: { readonly namespace: string; readonly name: string }
+        readonly outcome: 'retained' | 'deleted'
+      }[]
+    | undefined
+  /** Lines that say how to bind the retained ones again. */
+  readonly bindingAdvice: readonly string[]
+  /** The number of claims whose volumes are missing on the host. Undefined without permission to list the host's claims. */
+  readonly lostClaims: number | undefined
 }
 
 export interface User {

@@ -18,6 +18,7 @@ import type {
   ForkSettings,
   InitSources,
   RestoreOptions,
+  RestoreResult,
   StoredBackup,
 } from '../in-process/options.ts'
 import { createPausedHandle } from '../in-process/paused.ts'
@@ -44,7 +45,13 @@ export { resources } from '../client/resources.ts'
 export { extendVirtualCluster, rotateCredentials } from '../manager/api/operations.ts'
 export type { ExtendOptions } from '../manager/api/ttl.ts'
 export type { LimitedAccess } from '../client/limited-access.ts'
-export type { BackupLocation, ClusterSelection, RestoreOptions, StoredBackup } from '../in-process/options.ts'
+export type {
+  BackupLocation,
+  ClusterSelection,
+  RestoreOptions,
+  RestoreResult,
+  StoredBackup,
+} from '../in-process/options.ts'
 export { StatusError } from '../machinery/status.ts'
 export { defaultRules } from '../syncer/policy/host-rules.ts'
 export type { Informer, InformerEvent, Resource, WatchEvent } from '../client/contract.ts'
@@ -155,13 +162,20 @@ export function listBackups({
   return run(host, { name: 'listBackups', args: [resolveLocation(location)] })
 }
 
+export interface RestoredVirtualCluster extends TestVirtualCluster {
+  readonly restored: RestoreResult
+}
+
 /** Restores one virtual cluster from a backup, as `tenantry restore` does. Closing the result deletes the cluster. */
 export function restoreVirtualCluster({
   host,
   ...options
-}: RestoreOptions & { readonly host?: HostCluster }): Promise<TestVirtualCluster> {
+}: RestoreOptions & { readonly host?: HostCluster }): Promise<RestoredVirtualCluster> {
   const identity = options.identity !== undefined && { identity: resolve(options.identity) }
-  return open(host, { name: 'restore', args: [{ ...resolveLocation(options), ...identity }] })
+  return open(host, {
+    name: 'restore',
+    args: [{ ...resolveLocation(options), ...identity }],
+  }) as Promise<RestoredVirtualCluster>
 }
 
 const run = <T>(host: HostCluster, call: Call): Promise<T> => host[virtual].run(call)
@@ -198,7 +212,7 @@ function resolvePaths<T extends Definitions & InitSources>(options: T): T {
 function createVirtualHandle(
   running: ClustersProcess,
   host: HostCluster,
-  { object, started }: Opened,
+  { object, started, ...result }: Opened,
 ): TestVirtualCluster {
   const remove = async (): Promise<void> => {
     try {
@@ -209,8 +223,8 @@ function createVirtualHandle(
       if (!running.ended) throw error
     }
   }
-  if (started !== undefined) return { ...createHandle(running, started, remove), host, object }
-  const members = { host, object, close: remove, [Symbol.asyncDispose]: remove }
+  if (started !== undefined) return { ...createHandle(running, started, remove), host, object, ...result }
+  const members = { host, object, ...result, close: remove, [Symbol.asyncDispose]: remove }
   return createPausedHandle<TestVirtualCluster>(members, ['client', 'url', 'kubeconfig', 'addUser'])
 }
 

@@ -1,4 +1,5 @@
 /** The messages between a test's process and the clusters' process. They are JSON, because the Node versions differ. */
+import type { RestoreResult } from '../in-process/options.ts'
 import type { Client, Resource, WatchQuery } from '../client/contract.ts'
 import type { Call } from '../client/transport.ts'
 import type { Status } from '../machinery/status.ts'
@@ -52,6 +53,8 @@ export interface Opened {
   readonly object: VirtualCluster
   /** Undefined for a paused virtual cluster. */
   readonly started?: Started
+  /** Only a restore has it. */
+  readonly restored?: RestoreResult
 }
 
 /** Cancels a pending request. */

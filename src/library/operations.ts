@@ -46,14 +46,19 @@ export function runOperation(host: Host, { name, args }: OperationCall): Promise
 export async function openVirtualCluster(
   host: Host,
   call: OperationCall,
-): Promise<{ readonly object: library.VirtualCluster; readonly kubeconfig?: string }> {
-  const cluster = (await runOperation(host, call)) as library.TestVirtualCluster
+): Promise<{
+  readonly object: library.VirtualCluster
+  readonly kubeconfig?: string
+  readonly restored?: library.RestoreResult
+}> {
+  const cluster = (await runOperation(host, call)) as library.TestVirtualCluster | library.RestoredVirtualCluster
   const { object } = cluster
+  const result = 'restored' in cluster && { restored: cluster.restored }
   const opened = handles.get(object.metadata.uid!) ?? new AsyncDisposableStack()
   handles.set(object.metadata.uid!, opened)
   opened.use(cluster)
-  if (object.status!.phase === 'Paused') return { object }
+  if (object.status!.phase === 'Paused') return { object, ...result }
   await waitForDefaultServiceAccount(cluster.client)
   host.reporting.log.info(`virtual cluster "${object.metadata.name!}" is ready at ${cluster.url}`)
-  return { object, kubeconfig: cluster.kubeconfig }
+  return { object, ...result, kubeconfig: cluster.kubeconfig }
 }

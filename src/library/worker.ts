@@ -60,11 +60,15 @@ async function start({ options, logs }: WorkerRequest & { do: 'start' }): Promis
 }
 
 async function startVirtual({ call }: { readonly call: OperationCall }): Promise<Opened> {
-  const { object, kubeconfig } = await openVirtualCluster(host!, call)
-  if (kubeconfig === undefined) return { object }
+  const { object, kubeconfig, ...result } = await openVirtualCluster(host!, call)
+  if (kubeconfig === undefined) return { object, ...result }
   // As in the other entry point, the handle's clients bypass a proxy.
   const { direct = kubeconfig } = await readKubeconfigSecret(host!.client, object)
-  return { object, started: { ...serve(parseKubeconfig(direct), kubeconfig), url: parseKubeconfig(kubeconfig).server } }
+  return {
+    object,
+    ...result,
+    started: { ...serve(parseKubeconfig(direct), kubeconfig), url: parseKubeconfig(kubeconfig).server },
+  }
 }
 
 const planes = new WeakMap<ControlPlane, RunningControlPlane>()

@@ -88,6 +88,7 @@ describe('backups in SeaweedFS', { skip: skipWithoutSeaweedfs() }, () => {
       const { code, stderr } = await restore(words)
       assert.equal(code, 0, stderr)
     }
+    assert.match((await restore('s3://backups/prod --list')).stdout, /^tenantry\/a +\S+ +skip$/m)
     await (await connect(other)).get(configmaps, 'precious', inDefault)
     assert.equal((await other.client.list(virtualclusters)).items.length, 2)
 

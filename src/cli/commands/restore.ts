@@ -1,4 +1,3 @@
-import { resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { timestamp } from '../../machinery/codec/times.ts'
 import {
@@ -8,9 +7,14 @@ import {
   readLocation,
   type Location,
 } from '../../operations/backup/location.ts'
-import { requireOwnDirectory, selectAt } from '../../operations/backup/point-in-time.ts'
-import { restoreBackup, selectBackups, warnIfRecreated } from '../../operations/backup/restore.ts'
-import { spoolBackup } from '../../operations/backup/spool.ts'
+import { selectAt } from '../../operations/backup/point-in-time.ts'
+import { planAll, replacesUnnamed, restoreAll, type Step } from '../../operations/backup/restore-all.ts'
+import type { RestoreSettings } from '../../operations/backup/restore.ts'
+import { openSource, type Source } from '../../operations/backup/source.ts'
+import { parseFileNames } from '../../manager/backup/storage/file-names.ts'
+import { formatCount } from '../../operations/plural.ts'
+import { findConfirm } from '../confirm.ts'
+import { formatClusters, formatPlan } from '../restore-plan.ts'
 import { applySetFlags } from '../cluster-manifest.ts'
 import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
@@ -22,10 +26,12 @@ import { readNamespaceOption } from '../namespace.ts'
 import { formatTable, print, printMessage } from '../output.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
 
+const STDIN_NAMES = new Set(['-', '/dev/stdin', '/dev/fd/0'])
+
 export const command: Command = {
   name: 'restore',
   summary: 'restore virtual clusters from a backup',
-  usage: 'restore FILE|DIR|s3://URL [NAME …] [--at TIME] [--as NAME]',
+  usage: 'restore FILE|DIR|s3://URL [NAME …] [--at TIME] [--as NAME] [--dry-run]',
   options: {
     ...hostOptions,
     namespace: {
@@ -38,7 +44,7 @@ export const command: Command = {
       value: 'TIME',
       description: 'use the newest backup at or before this time: 10m for ten minutes ago, or 2026-03-10T14:30:00Z',
     },
-    as: { type: 'string', value: 'NAME', description: 'name to restore to; another name makes a copy with new keys' },
+    as: { type: 'string', value: 'NAME', description: 'make a copy with this name and new keys' },
     'new-volumes': {
       type: 'boolean',
       description: 'provision empty volumes for claims whose volumes are missing on the host',
@@ -66,13 +72,24 @@ export const command: Command = {
     ...locationOptions,
     list: {
       type: 'boolean',
-      description: 'list the scheduled backups of a directory or s3:// URL instead of restoring the newest',
+      description:
+        "list the scheduled backups in one cluster's directory, or the clusters of a file or prefix with their plan; needs no host",
+    },
+    'dry-run': {
+      type: 'boolean',
+      description: 'check the restore, and show what it would replace and retain, without changing data',
+    },
+    yes: {
+      type: 'boolean',
+      short: 'y',
+      description: 'on a terminal, replace the clusters that the command does not name without asking',
     },
     print: { type: 'boolean', description: 'write the stored backup to standard output instead of restoring it' },
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: '120' },
   },
   words: [1, Infinity],
   examples: [
+    'tenantry restore team-a.backup --dry-run',
     'tenantry restore team-a.backup',
     'tenantry restore team-a.backup --as team-a-copy',
     'tenantry restore all.backup team-a team-b',
@@ -83,15 +100,12 @@ export const command: Command = {
     const [file = '', ...names] = input.words
     const url = names.find((word) => word.includes('://'))
     if (url !== undefined) throw createUrlError(url)
-    if (input.options['list'] === true || input.options['print'] === true) {
-      await inspect(input, file)
-      return exitCodes.ok
-    }
+    const isList = input.options['list'] === true
+    if ((isList || input.options['print'] === true) && (await inspect(input, file))) return exitCodes.ok
     const as = readString(input, 'as')
     const copies = as === undefined ? [] : [parseClusterName(as)]
     const namespace = findCommonNamespace(copies, readNamespaceOption(input))
     const settings = readLocationSettings(input)
-    using spool = await spoolBackup(settings, file)
     const options = {
       as: copies[0]?.name,
       namespace,
@@ -102,19 +116,48 @@ export const command: Command = {
       skipOversized: input.options['skip-oversized'] === true,
       timeoutSeconds: readSeconds(input, 'timeout') ?? 120,
     }
-    const { selection } = spool
-    // In a directory, the file name has decided. The time in the header is slightly later.
-    const at = selection ? undefined : settings.at
-    const wanted = await selectBackups(spool.path, file, names, { as: options.as, namespace, at })
-    if (selection?.hasOtherData === true && names.length === 0)
-      for (const { head } of wanted) requireOwnDirectory(file.includes('://') ? file : resolve(file), head)
+    using source = await openSource(settings, file, names, options)
+    if (isList) {
+      await listClusters(input, source, options)
+      return exitCodes.ok
+    }
     await using host = await openHost(input)
     const managerWarning = await checkManagerLease(host.client)
     if (managerWarning !== undefined) printMessage(managerWarning)
-    if (settings.at !== undefined) for (const { head } of wanted) await warnIfRecreated(host, head)
-    for (const one of wanted) await restoreBackup(host, one, options)
+    if (input.options['dry-run'] === true) return printDryRun(await planAll(host, source, options), options)
+    const ask = input.options['yes'] === true ? undefined : findConfirm(STDIN_NAMES.has(file))
+    const confirm = ask && ((steps: readonly Step[]) => ask(formatQuestion(steps, options)))
+    await restoreAll(host, source, { ...options, isPointInTime: settings.at !== undefined, confirm })
     return exitCodes.ok
   },
+}
+
+function formatQuestion(steps: readonly Step[], options: RestoreSettings): string {
+  const targets = steps.filter(replacesUnnamed).map(({ target }) => target)
+  return `${formatPlan(steps, options)}\nReplace the data of ${formatCount(targets.length, 'virtual cluster')} (${targets.join(', ')})?`
+}
+
+/** @throws CliError if the restore would fail */
+function printDryRun(steps: readonly Step[], options: RestoreSettings): number {
+  print(undefined, steps, () => formatPlan(steps, options))
+  printMessage('dry run: nothing was restored')
+  const failed = steps.filter((step) => 'error' in step)
+  if (failed.length === 0) return exitCodes.ok
+  const targets = failed.map(({ target }) => target).join(', ')
+  throw new CliError(`the restore of ${targets} would fail`, failed[0]!.error.code)
+}
+
+/** Without a host, only the content of the backups is known. */
+async function listClusters(input: Input, source: Source, options: RestoreSettings): Promise<void> {
+  let text: string
+  try {
+    await using host = await openHost(input)
+    text = formatPlan(await planAll(host, source, options), options)
+  } catch (error) {
+    printMessage(`note: what a restore would replace and retain is unknown: ${toCliError(error).message}`)
+    text = formatClusters(source.clusters)
+  }
+  print(undefined, text, () => text)
 }
 
 async function printBackups({ directory }: Location, at = Infinity): Promise<void> {
@@ -124,11 +167,13 @@ async function printBackups({ directory }: Location, at = Infinity): Promise<voi
   print(undefined, rows, () => formatTable(['TAKEN', 'LOCATION'], rows))
 }
 
-/** Serves --list and --print, which need no host. */
-async function inspect(input: Input, file: string): Promise<void> {
+/** Serves --print, and --list for the directory of one cluster. Returns false for any other --list. */
+async function inspect(input: Input, file: string): Promise<boolean> {
   const isPrint = input.options['print'] === true
-  if (isPrint && input.options['list'] === true)
-    throw new CliError('--list and --print are mutually exclusive', exitCodes.usage)
+  const other = ['list', 'dry-run'].find((flag) => input.options[flag] === true)
+  if (isPrint && other !== undefined)
+    throw new CliError(`--${other} and --print are mutually exclusive`, exitCodes.usage)
+  if (!isPrint && file === '-') return false
   if (isPrint && process.stdout.isTTY)
     throw new CliError(
       '--print writes binary data, but standard output is a terminal',
@@ -138,7 +183,11 @@ async function inspect(input: Input, file: string): Promise<void> {
   const settings = readLocationSettings(input)
   try {
     const location = await openLocation(settings, file)
-    if (!isPrint) return await printBackups(location, settings.at)
+    if (!isPrint) {
+      if (location.name !== undefined || parseFileNames(await location.directory.list()).length === 0) return false
+      await printBackups(location, settings.at)
+      return true
+    }
     if (settings.at !== undefined && location.name !== undefined)
       throw new CliError(
         `--print with --at needs a directory, but ${file} is one file`,
@@ -146,6 +195,7 @@ async function inspect(input: Input, file: string): Promise<void> {
         'Remove --at.',
       )
     await pipeline((await readLocation(location, settings)).bytes, process.stdout, { end: false })
+    return true
   } catch (error) {
     throw toCliError(error, `cannot read ${file}`)
   }

@@ -2,6 +2,7 @@
  * The backup format. Each virtual cluster has a header line, one line per object in key order, and a trailer with the
  * object count. docs/operations/backup-and-restore.md documents this format as stable.
  */
+import { hash } from 'node:crypto'
 import { normalize } from '../../machinery/codec/normalize.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
@@ -59,6 +60,10 @@ export class BackupError extends Error {
     this.hint = hint
   }
 }
+
+/** Tells a backup from every other one. The result is stored on hosts, so it must not change. */
+export const identifyBackup = ({ state, taken }: BackupHeader): string =>
+  hash('sha256', JSON.stringify([state.id, state.revision, taken]))
 
 export function formatHeader(head: BackupHeader): string {
   return `${JSON.stringify({ format: FORMAT, version: VERSION, ...head })}\n`

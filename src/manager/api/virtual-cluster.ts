@@ -296,6 +296,9 @@ export const BACKUP_ENDPOINT_ANNOTATION = 'tenantry.dev/transfer-door'
  */
 export const RESTORING_ANNOTATION = 'tenantry.dev/restoring'
 
+/** The backup that the manager has restored last, as `identifyBackup` names it. A repeated restore of several clusters skips it. */
+export const RESTORED_BACKUP_ANNOTATION = 'tenantry.dev/restored-backup'
+
 /** The namespace of the installation that an object belongs to. */
 export const INSTALLATION_ANNOTATION = 'tenantry.dev/installation'
 

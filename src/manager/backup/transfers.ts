@@ -5,9 +5,10 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { randomUUID } from 'node:crypto'
 import type { Client } from '../../client/contract.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
-import { corruptBackupError } from '../../cluster/backup/format.ts'
+import { corruptBackupError, identifyBackup, type BackupHeader } from '../../cluster/backup/format.ts'
 import type { Usage } from '../../store/usage.ts'
 import type { ControlPlane } from '../engines/engine.ts'
 import type { StoredStates } from '../engines/stored-states.ts'
@@ -19,6 +20,7 @@ import type { IdentifiedState } from '../state/identify.ts'
 import { keyOf, type StateRegistry } from '../state/registry.ts'
 import {
   BACKUP_ENDPOINT_ANNOTATION,
+  RESTORED_BACKUP_ANNOTATION,
   RESTORING_ANNOTATION,
   TRANSFER_ANNOTATION,
   type VirtualCluster,
@@ -129,13 +131,17 @@ export class Transfers {
       if (upload === undefined) return
       await restore(upload)
       // In this order, a retry after any failure still has the upload, and so reports the end.
-      await this.reportRestored(object)
+      await this.reportRestored(object, upload)
       await upload.done!()
     })
   }
 
-  /** Tells the client that the store has its backup. */
-  async reportRestored(object: VirtualCluster): Promise<void> {
+  /** Tells the client that the store has its backup. The record precedes any write of the tenant, and needs no client. */
+  async reportRestored(object: VirtualCluster, upload: PendingRestore): Promise<void> {
+    // A later upload has replaced this one if the file is gone.
+    const head = await readHeader(upload.file).catch(() => undefined)
+    if (head !== undefined)
+      await ignoreNotFound(this.#annotate(object, RESTORED_BACKUP_ANNOTATION, identifyBackup(head)))
     if (!this.isRestoreRequested(object)) return
     const changes = { [BACKUP_ENDPOINT_ANNOTATION]: null }
     await replaceAnnotations(this.#options.host, resources.virtualclusters, object, TRANSFER_ANNOTATION, changes)
@@ -155,10 +161,7 @@ export class Transfers {
   async #finishRestore(id: StateId, upload: PendingRestore): Promise<void> {
     // A later upload has replaced this one, and is restored next.
     if (this.#pendingRestores.get(id) !== upload) return
-    for await (const first of readBackup(createReadStream(upload.file))) {
-      if ('head' in first) await this.#options.getStates().replaceDataId(id, chooseRestoredDataId(id, first.head))
-      break
-    }
+    await this.#options.getStates().replaceDataId(id, chooseRestoredDataId(id, await readHeader(upload.file)))
     await this.forget(id)
   }
 
@@ -436,6 +439,11 @@ export class Transfers {
       await markers.add(id, upload)
     })
   }
+}
+
+async function readHeader(file: string): Promise<BackupHeader> {
+  for await (const first of readBackup(createReadStream(file))) if ('head' in first) return first.head
+  throw corruptBackupError('it has no header')
 }
 
 function findRejection(level: QuarantineLevel, verb: ExpectedTransfer['verb']): TransferError | undefined {

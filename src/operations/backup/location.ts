@@ -77,7 +77,9 @@ async function openBucket(settings: LocationSettings, url: string): Promise<Loca
   }
   const whole = new S3Directory(options, path.join('/'))
   const name = path.at(-1) ?? ''
-  const isDirectory = name === '' || (!/\.backup(\.age)?$/.test(name) && (await whole.list()).length > 0)
+  const hasEntries = async (): Promise<boolean> =>
+    (await whole.list()).length > 0 || (await whole.listDirectories()).length > 0
+  const isDirectory = name === '' || (!/\.backup(\.age)?$/.test(name) && (await hasEntries()))
   if (isDirectory) return { directory: whole, name: undefined }
   return { directory: new S3Directory(options, path.slice(0, -1).join('/')), name }
 }
@@ -112,7 +114,7 @@ export async function readLocation(
     throw new CliError(
       `${directory.locate('')} has backups of different data, because the virtual cluster was recreated or its data was replaced`,
       exitCodes.usage,
-      `Name one file. The last backup of each, newest first: ${candidates.map((file) => directory.locate(file.name)).join(' ')}`,
+      `Name one file, or a time with --at. The last backup of each, newest first: ${candidates.map((file) => directory.locate(file.name)).join(' ')}`,
     )
   const file = selectAt(files, at ?? Infinity, `in ${directory.locate('')}`)
   const choice = at === undefined ? 'the newest backup' : `the backup from ${timestamp(file.time)}`

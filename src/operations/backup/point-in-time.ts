@@ -16,8 +16,14 @@ export function selectAt<T extends Pick<BackupFile, 'time'>>(backups: readonly T
   )
 }
 
+/** The part of a header that selects a backup. */
+export interface SavedName {
+  readonly taken: string
+  readonly virtualCluster: { readonly namespace: string; readonly name: string }
+}
+
 /** Selects one backup of each virtual cluster in a file, which may be a concatenation. @throws CliError */
-export function selectEachAt<T extends { readonly head: BackupHeader }>(backups: readonly T[], at: number): T[] {
+export function selectEachAt<T extends { readonly head: SavedName }>(backups: readonly T[], at: number): T[] {
   const byCluster = Map.groupBy(backups, ({ head: { virtualCluster: of } }) => `${of.namespace}/${of.name}`)
   return [...byCluster].map(([cluster, own]) => {
     const timed = own.map((backup) => ({ backup, time: Date.parse(backup.head.taken) }))

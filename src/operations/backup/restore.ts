@@ -3,10 +3,19 @@ import { createReadStream } from 'node:fs'
 import { ignoreReasons } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { compressBackup, readBackup } from '../../cluster/backup/file.ts'
-import { BackupError, formatTrailer, formatHeader, formatItem, type BackupHeader } from '../../cluster/backup/format.ts'
+import {
+  BackupError,
+  formatTrailer,
+  formatHeader,
+  formatItem,
+  identifyBackup,
+  type BackupHeader,
+} from '../../cluster/backup/format.ts'
+import { addAnnotations } from '../../manager/api/annotations.ts'
 import { ACCEPT_VERSION_ANNOTATION } from '../../manager/api/kubernetes.ts'
 import { findUnappliedVersion, hasVersionFailed } from '../../manager/api/readiness.ts'
 import {
+  RESTORED_BACKUP_ANNOTATION,
   RESTORING_ANNOTATION,
   STATE_ANNOTATION,
   TRANSFER_ANNOTATION,
@@ -15,14 +24,16 @@ import {
 import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { printAuditWarning } from '../audit-notes.ts'
 import { printExpiryNotice } from '../expiry.ts'
+import { hasAdoptedState } from '../orphans.ts'
 import { formatCount } from '../plural.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
-import { connectToBackupServer, createTicket, isBrokenConnection, scopeHints, type Ticket } from './client.ts'
+import { connectToBackupServer, createTicket, hasData, isBrokenConnection, scopeHints, type Ticket } from './client.ts'
+import { Contents } from './contents.ts'
 import { printInitNotes } from './init-notes.ts'
 import { selectByName, type SelectionOptions } from './selection.ts'
 import { readSummaries, type Summary } from './summary.ts'
 import { prepareTarget, requireNoData, type Target } from './target.ts'
-import { isServingPreviousSpec } from '../../manager/api/lifecycle.ts'
+import { isServingPreviousSpec, readIncident } from '../../manager/api/lifecycle.ts'
 
 /** What a user must know about a command that ends at each stage. */
 const OUTCOMES = {
@@ -38,6 +49,7 @@ export interface SelectedBackup extends Summary {
   readonly file: string
   /** Whether this is the only backup in the file. */
   readonly alone: boolean
+  readonly contents: Contents
 }
 
 /**
@@ -52,12 +64,23 @@ export async function selectBackups(
   names: readonly string[],
   options: SelectionOptions = {},
 ): Promise<SelectedBackup[]> {
-  const found = await readSummaries(createReadStream(file)).catch((error: unknown) => {
-    throw error instanceof BackupError
-      ? new CliError(`${label}: ${error.message}`, exitCodes.failed, error.hint)
-      : error
-  })
-  const all = found.map((one, index) => ({ ...one, index, file, alone: found.length === 1 }))
+  const contents = new Map<BackupHeader, Contents>()
+  const getContents = (head: BackupHeader): Contents =>
+    contents.get(head) ?? contents.set(head, new Contents()).get(head)!
+  const found = await readSummaries(createReadStream(file), (item, head) => getContents(head).add(item)).catch(
+    (error: unknown) => {
+      throw error instanceof BackupError
+        ? new CliError(`${label}: ${error.message}`, exitCodes.failed, error.hint)
+        : error
+    },
+  )
+  const all = found.map((one, index) => ({
+    ...one,
+    index,
+    file,
+    alone: found.length === 1,
+    contents: getContents(one.head),
+  }))
   return selectByName(all, names, options)
 }
 
@@ -85,21 +108,38 @@ export interface RestoreSettings {
   readonly acceptVersion?: string | undefined
   /** Changes the saved spec, from which the restore creates the VirtualCluster. */
   readonly changeSpec?: ((saved: object) => object) | undefined
+  /** Fails with an AdoptedDataError if the store still has the data of a lost VirtualCluster of this name. @default false */
+  readonly keepsAdoptedData?: boolean
   /** Leaves out the objects of `oversizedKeys`. @default false */
   readonly skipOversized?: boolean
   readonly timeoutSeconds: number
 }
 
+/** Returns the cluster that gets a backup. `as` asks for a copy even with the saved name. */
+export function resolveTarget(
+  saved: { readonly namespace: string; readonly name: string },
+  { as, namespace = saved.namespace }: Pick<RestoreSettings, 'as' | 'namespace'>,
+): { readonly namespace: string; readonly name: string; readonly copy: boolean } {
+  return { namespace, name: as ?? saved.name, copy: as !== undefined || namespace !== saved.namespace }
+}
+
+export const createEarlierManagerError = (): CliError =>
+  new CliError(
+    'the manager is of an earlier release, which deletes the volumes and snapshots that are newer than the backup',
+    exitCodes.failed,
+    'Upgrade the manager with "tenantry install", or accept the deletion with --delete-newer-volumes.',
+  )
+
 /** Returns the VirtualCluster once it has the data. @throws CliError */
 export async function restoreBackup(
   unscoped: Host,
-  { head, index, objects, claims, strayKeys, oversizedKeys, file, alone }: SelectedBackup,
+  { head, index, objects, strayKeys, oversizedKeys, file, alone }: SelectedBackup,
   settings: RestoreSettings,
 ): Promise<VirtualCluster> {
   const from = head.virtualCluster
-  const { as: name = from.name, namespace = from.namespace, newVolumes = false, timeoutSeconds } = settings
+  const { newVolumes = false, timeoutSeconds } = settings
+  const { namespace, name, copy } = resolveTarget(from, settings)
   const host = scopeHints(unscoped, namespace)
-  const copy = name !== from.name || namespace !== from.namespace
   const own = createTicket(
     'restore',
     settings.acceptVersion ? { [ACCEPT_VERSION_ANNOTATION]: settings.acceptVersion } : {},
@@ -113,6 +153,7 @@ export async function restoreBackup(
   using notice = new DisposableStack()
   notice.adopt(host.notifyOnInterrupt?.(describeOutcome), (cancel) => cancel?.())
   let target: Target | undefined
+  let isEarlierManager = false
   try {
     target = await prepareTarget(host, {
       name,
@@ -131,15 +172,20 @@ export async function restoreBackup(
       },
     )
     if (copy) await requireNoData(host, namespace, name)
+    if (settings.keepsAdoptedData === true) await requireNoAdoptedData(host, namespace, name, timeoutSeconds)
     const deleteNewerVolumes = settings.deleteNewerVolumes === true
-    if (!server.retainsVolumes && !copy && !target.created && !deleteNewerVolumes)
-      throw new CliError(
-        'the manager is of an earlier release, which deletes the volumes and snapshots that are newer than the backup',
-        exitCodes.failed,
-        'Upgrade the manager with "tenantry install", or accept the deletion with --delete-newer-volumes.',
-      )
+    // A new VirtualCluster may have adopted the data of a lost one.
+    const hasVolumes = (now: VirtualCluster): boolean => hasData(now) || hasAdoptedState(now)
+    isEarlierManager = !server.retainsVolumes
+    if (isEarlierManager && !copy && !deleteNewerVolumes && hasVolumes(await getVirtualCluster(host, namespace, name)))
+      throw createEarlierManagerError()
+    // The manager recognizes a copy by a header that names another cluster.
+    const needsOtherName = copy && name === from.name && namespace === from.namespace
+    const sent = needsOtherName ? { ...head, virtualCluster: { ...from, name: `${name}.original` } } : head
     const bytes =
-      alone && skipped.size === 0 ? createReadStream(file) : compressBackup(readBackupLines(file, index, skipped))
+      alone && skipped.size === 0 && !needsOtherName
+        ? createReadStream(file)
+        : compressBackup(readBackupLines(file, index, sent, skipped))
     stage = copy ? 'filling' : 'uploading'
     await server.put(bytes, { newVolumes, deleteNewerVolumes })
     stage = 'uploaded'
@@ -167,6 +213,10 @@ export async function restoreBackup(
     throw error
   })
   notice.dispose()
+  if (isEarlierManager)
+    await addAnnotations(host.client, resources.virtualclusters, now, {
+      [RESTORED_BACKUP_ANNOTATION]: identifyBackup(head),
+    })
   const source = namespace === from.namespace ? from.name : `${from.namespace}/${from.name}`
   const state = now.status?.phase === 'Paused' ? 'is paused and ' : ''
   host.notify(
@@ -185,21 +235,40 @@ export async function restoreBackup(
     host.notify(
       `note: the kubeconfigs from the time of the backup are valid, even if they were revoked since; to revoke them, run "${host.again(`rotate-credentials ${name}`)}"`,
     )
-  if (target.created && !copy && claims > 0 && !newVolumes)
-    host.notify(
-      `note: claims whose volumes are missing on this host are Lost; restore with ${settings.newVolumesOption ?? '--new-volumes'} to provision empty volumes for them`,
-    )
   return now
 }
 
+export class AdoptedDataError extends CliError {}
+
+/** Only the manager knows its store, so no check finds this data before the VirtualCluster exists. @throws CliError */
+async function requireNoAdoptedData(host: Host, namespace: string, name: string, seconds: number): Promise<void> {
+  if (!hasAdoptedState(await getVirtualCluster(host, namespace, name))) return
+  const subject = `virtual cluster "${name}"`
+  const done = (now: VirtualCluster | undefined): boolean | undefined => {
+    if (readIncident(now?.status) !== undefined) return false
+    return ['Running', 'Paused', 'Failed'].includes(now?.status?.phase ?? '') || undefined
+  }
+  if (await waitFor(host, { namespace, name, seconds, subject, done }))
+    throw new AdoptedDataError(
+      `${subject} continues with the data that the manager has kept of an earlier one of this name`,
+      exitCodes.failed,
+      'To replace that data with the backup, name the cluster in the command.',
+    )
+}
+
 /** Yields the lines of the backup at one position in a file. */
-async function* readBackupLines(file: string, wanted: number, skipped: ReadonlySet<string>): AsyncGenerator<Buffer> {
+async function* readBackupLines(
+  file: string,
+  wanted: number,
+  head: BackupHeader,
+  skipped: ReadonlySet<string>,
+): AsyncGenerator<Buffer> {
   let index = -1
   for await (const part of readBackup(createReadStream(file))) {
     if ('head' in part) index++
     if (index > wanted) return
     if (index < wanted || ('item' in part && skipped.has(part.item.key))) continue
-    if ('head' in part) yield Buffer.from(formatHeader(part.head))
+    if ('head' in part) yield Buffer.from(formatHeader(head))
     else if ('item' in part) yield formatItem(part.item.key, part.item.object === null ? undefined : part.item.bytes)
     else yield Buffer.from(formatTrailer(part.end - skipped.size))
   }

@@ -1,10 +1,9 @@
 /** Decides which backups of a file a restore applies. A restore deletes newer objects, so it never guesses. Pure. */
-import type { BackupHeader } from '../../cluster/backup/format.ts'
 import { CliError, exitCodes } from '../errors.ts'
-import { selectEachAt } from './point-in-time.ts'
+import { selectEachAt, type SavedName } from './point-in-time.ts'
 
 interface Backup {
-  readonly head: BackupHeader
+  readonly head: SavedName
 }
 
 export interface SelectionOptions {

@@ -27,9 +27,7 @@ export async function spoolBackup(
   using cleanup = new DisposableStack()
   let dir: string | undefined
   const save = async (name: string, bytes: AsyncIterable<Uint8Array>): Promise<string> => {
-    dir ??= cleanup.adopt(mkdtempSync(join(tmpdir(), 'tenantry-restore-')), (made) =>
-      rmSync(made, { recursive: true, force: true }),
-    )
+    dir ??= createTemporaryDirectory(cleanup)
     await pipeline(bytes, createWriteStream(join(dir, name), { mode: 0o600 }))
     return join(dir, name)
   }
@@ -62,6 +60,24 @@ export async function spoolBackup(
   }
   const kept = cleanup.move()
   return { path, selection: found?.selection, [Symbol.dispose]: () => kept.dispose() }
+}
+
+/** The directories hold private keys, so they are also deleted when a signal ends the process. */
+const directories = new Set<string>()
+
+function removeDirectory(path: string): void {
+  rmSync(path, { recursive: true, force: true })
+  directories.delete(path)
+  if (directories.size === 0) process.off('exit', removeAllDirectories)
+}
+
+const removeAllDirectories = (): void => directories.forEach(removeDirectory)
+
+function createTemporaryDirectory(cleanup: DisposableStack): string {
+  const path = cleanup.adopt(mkdtempSync(join(tmpdir(), 'tenantry-restore-')), removeDirectory)
+  if (directories.size === 0) process.on('exit', removeAllDirectories)
+  directories.add(path)
+  return path
 }
 
 async function isEncrypted(path: string): Promise<boolean> {

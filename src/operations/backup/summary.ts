@@ -20,7 +20,7 @@ export interface Summary {
 /** Reads the whole file, which also verifies it. @throws BackupError */
 export async function readSummaries(
   file: AsyncIterable<Uint8Array>,
-  onItem?: (item: BackupItem) => void,
+  onItem?: (item: BackupItem, head: BackupHeader) => void,
 ): Promise<Summary[]> {
   const found: Summary[] = []
   let head: BackupHeader | undefined
@@ -36,7 +36,7 @@ export async function readSummaries(
     if ('item' in part && part.item.object !== null && isStrayObject(part.item.key, part.item.object))
       strayKeys.push(part.item.key)
     if ('item' in part && isOversized(part.item.bytes)) oversizedKeys.push(part.item.key)
-    if ('item' in part) onItem?.(part.item)
+    if ('item' in part) onItem?.(part.item, head!)
     if ('head' in part) head = part.head
     if (!('end' in part)) continue
     found.push({

@@ -70,16 +70,42 @@ interface RestoreRequest {
   readonly timeoutSeconds: number
 }
 
+export async function findTarget(host: Host, namespace: string, name: string): Promise<VirtualCluster | undefined> {
+  return host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace }).catch((error: unknown) => {
+    if (!isReason(error, 'NotFound') || isUnserved(error)) throw error
+    return undefined
+  })
+}
+
+/** A failed attempt deletes its empty cluster, which takes a while if the manager has crashed. */
+const isBeingUndone = ({ metadata, status }: VirtualCluster): boolean =>
+  metadata.deletionTimestamp !== undefined && status?.endpoint === undefined
+
+/** Whether an earlier attempt has left the cluster waiting for its data. A copy may reuse no other cluster. */
+export const isWaitingForBackup = (object: VirtualCluster): boolean =>
+  object.status?.endpoint === undefined && (isRestoreRequested(object) || readIncident(object.status) === 'Restoring')
+
+/**
+ * Runs the checks of {@link prepareTarget}, and writes nothing.
+ * @returns the VirtualCluster whose data the restore would replace
+ * @throws CliError
+ */
+export async function checkTarget(host: Host, request: RestoreRequest): Promise<VirtualCluster | undefined> {
+  const existing = await findTarget(host, request.namespace, request.name)
+  if (existing === undefined || isBeingUndone(existing)) return undefined
+  const isWaiting = isWaitingForBackup(existing)
+  if (request.copy && !isWaiting) throw createExistsError(existing)
+  checkExistingSpec(host, request, existing, isWaiting)
+  return isWaiting && !hasAdoptedState(existing) ? undefined : existing
+}
+
 /** Returns the VirtualCluster to restore into. A missing one is created, annotated to wait for its data. */
 export async function prepareTarget(host: Host, request: RestoreRequest): Promise<Target> {
   const { name, namespace, copy, own } = request
   const where = { namespace }
   const find = () => host.client.get<VirtualCluster>(resources.virtualclusters, name, where)
-  const existing = await find().catch((error: unknown) => {
-    if (!isReason(error, 'NotFound') || isUnserved(error)) throw error
-  })
-  // A failed attempt deletes its empty cluster, which takes a while if the manager has crashed.
-  const isUndone = existing?.metadata.deletionTimestamp !== undefined && existing.status?.endpoint === undefined
+  const existing = await findTarget(host, namespace, name)
+  const isUndone = existing !== undefined && isBeingUndone(existing)
   if (isUndone)
     await waitFor(host, {
       namespace,
@@ -104,10 +130,7 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
       undo: async () => (await undoCreation(host, object, (now) => isClaimed(now, own))) || cancel(object, true),
     }
   }
-  // A copy may reuse only an object that an earlier attempt left waiting for its data.
-  const isWaiting =
-    existing.status?.endpoint === undefined &&
-    (isRestoreRequested(existing) || readIncident(existing.status) === 'Restoring')
+  const isWaiting = isWaitingForBackup(existing)
   if (copy && !isWaiting) throw createExistsError(existing)
   checkExistingSpec(host, request, existing, isWaiting)
   return { object: existing, created: false, undo: () => cancel(existing, isWaiting) }

@@ -9,6 +9,10 @@ export interface BackupDirectory {
   /** Returns the URL or the path of a file, as `tenantry restore` accepts it. */
   locate(name: string): string
   list(): Promise<string[]>
+  /** Returns the names of the directories directly in this one. */
+  listDirectories(): Promise<string[]>
+  /** Returns a directory in this one. */
+  open(name: string): BackupDirectory
   /** Stores the content of a local file. */
   write(name: string, source: string): Promise<void>
   read(name: string): Promise<AsyncIterable<Uint8Array>>

@@ -18,13 +18,13 @@ function readElements(xml: string, name: string): string[] {
 
 export class S3Directory implements BackupDirectory {
   readonly #client: S3Client
-  readonly #bucket: string
+  readonly #options: S3ClientOptions
   /** Empty, or ends with a slash. */
   readonly #prefix: string
 
   constructor(options: S3ClientOptions, path: string) {
     this.#client = new S3Client(options)
-    this.#bucket = options.bucket
+    this.#options = options
     this.#prefix = path
       .split('/')
       .flatMap((segment) => (segment === '' ? [] : [`${segment}/`]))
@@ -32,10 +32,23 @@ export class S3Directory implements BackupDirectory {
   }
 
   locate(name: string): string {
-    return `s3://${this.#bucket}/${this.#prefix}${name}`
+    return `s3://${this.#options.bucket}/${this.#prefix}${name}`
   }
 
-  async list(): Promise<string[]> {
+  list(): Promise<string[]> {
+    return this.#list('Key', /^([^/]+)$/)
+  }
+
+  listDirectories(): Promise<string[]> {
+    return this.#list('Prefix', /^([^/]+)\/$/)
+  }
+
+  open(name: string): BackupDirectory {
+    return new S3Directory(this.#options, this.#prefix + name)
+  }
+
+  /** @param pattern captures the name in what follows this directory's prefix */
+  async #list(element: 'Key' | 'Prefix', pattern: RegExp): Promise<string[]> {
     const prefix = this.#prefix
     let names: string[] = []
     let token: string | undefined
@@ -43,8 +56,8 @@ export class S3Directory implements BackupDirectory {
       const query = { 'list-type': '2', delimiter: '/', prefix, ...(token && { 'continuation-token': token }) }
       const xml = await readText(await this.#client.send({ method: 'GET', key: '', query }), MAX_PAGE_BYTES)
       if (!xml.includes('<ListBucketResult')) throw new Error('the endpoint did not return an S3 listing')
-      const keys = readElements(xml, 'Key').filter((key) => key.startsWith(prefix))
-      names = names.concat(keys.map((key) => key.slice(prefix.length)).filter((name) => /^[^/]+$/.test(name)))
+      const keys = readElements(xml, element).filter((key) => key.startsWith(prefix))
+      names = names.concat(keys.flatMap((key) => pattern.exec(key.slice(prefix.length))?.[1] ?? []))
       token = readElements(xml, 'NextContinuationToken')[0]
       if (!token) return names
     }

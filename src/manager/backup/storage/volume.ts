@@ -1,5 +1,5 @@
 /** Backup files in a local directory. */
-import { createReadStream } from 'node:fs'
+import { createReadStream, type Dirent } from 'node:fs'
 import { copyFile, mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { BackupDirectory } from './contract.ts'
@@ -20,6 +20,14 @@ export class VolumeDirectory implements BackupDirectory {
 
   async list(): Promise<string[]> {
     return (await this.#listAll()).filter((name) => !name.startsWith(PARTIAL_PREFIX))
+  }
+
+  async listDirectories(): Promise<string[]> {
+    return (await this.#readEntries()).filter((entry) => entry.isDirectory()).map(({ name }) => name)
+  }
+
+  open(name: string): BackupDirectory {
+    return new VolumeDirectory(this.locate(name))
   }
 
   async write(name: string, source: string): Promise<void> {
@@ -46,11 +54,14 @@ export class VolumeDirectory implements BackupDirectory {
   }
 
   async #listAll(): Promise<string[]> {
-    const entries = await readdir(this.#path, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
+    return (await this.#readEntries()).filter((entry) => entry.isFile()).map(({ name }) => name)
+  }
+
+  #readEntries(): Promise<Dirent[]> {
+    return readdir(this.#path, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return []
       throw error
     })
-    return entries.filter((entry) => entry.isFile()).map(({ name }) => name)
   }
 }
 

@@ -88,7 +88,7 @@ async function finishRestore(
   upload: PendingRestore,
 ): Promise<void> {
   states.markStored(state.id)
-  await transfers.reportRestored(object)
+  await transfers.reportRestored(object, upload)
   await upload.done?.()
 }
 
