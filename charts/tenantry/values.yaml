@@ -50,6 +50,8 @@ resources:
     memory: 2Gi
 # How much data a virtual cluster without spec.storeLimit may store, at least 1Mi.
 storeLimit: 256Mi
+# Ranges of the host's pod addresses, which network isolation blocks. Set them if the network plug-in does not use the podCIDRs of the nodes. Empty: those podCIDRs, and guessed ranges for pods outside them.
+podCIDRs: []
 # UDP and TCP ports, from 1024 to 65535, for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999 and 61000-62999.
 dnsPortRange: ''
 

@@ -145,7 +145,7 @@ function optionSchema({ type, about, choices, pattern, least, most, reserved }: 
     case 'boolean':
       return { type: 'boolean', description }
     case 'texts':
-      return { type: 'array', description, items: { type: 'string' } }
+      return { type: 'array', description, items: { type: 'string', ...(pattern && { pattern }) } }
     case 'objects':
       return { type: 'array', description, items: { type: 'object' } }
     case 'object':

@@ -25,7 +25,7 @@ export interface OptionSpec {
   /** The description, including the unit. */
   readonly about: string
   readonly choices?: readonly string[]
-  /** An anchored regular expression for a string. It must mean the same in JavaScript and Go. */
+  /** An anchored regular expression for a string, or for each string of a list. It must mean the same in JavaScript and Go. */
   readonly pattern?: string
   /** Describes `pattern` in error messages: `an amount such as 10Gi`. */
   readonly like?: string
@@ -37,6 +37,8 @@ export interface OptionSpec {
 }
 
 const QUANTITY_PATTERN = '^[0-9]+(\\.[0-9]+)?(m|k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$'
+const OCTET_PATTERN = '(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])'
+const CIDR_PATTERN = `^((${OCTET_PATTERN}\\.){3}${OCTET_PATTERN}/(3[0-2]|[12]?[0-9])|([0-9a-fA-F]{0,4}:){2,8}[0-9a-fA-F]{0,4}/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$`
 
 /** The labels that the installation's selectors use. The syncer never sets these keys on a tenant's objects. */
 export const OWN_LABELS = {
@@ -164,6 +166,14 @@ export const OPTIONS = {
     about: 'How much data a virtual cluster without spec.storeLimit may store, at least 1Mi.',
     pattern: BYTES_PATTERN,
     like: 'an amount such as 256Mi',
+  },
+  podCIDRs: {
+    type: 'texts',
+    default: [],
+    about:
+      "Ranges of the host's pod addresses, which network isolation blocks. Set them if the network plug-in does not use the podCIDRs of the nodes. Empty: those podCIDRs, and guessed ranges for pods outside them.",
+    pattern: CIDR_PATTERN,
+    like: 'a list of CIDR ranges, such as {198.19.0.0/16,2001:db8::/56}',
   },
   dnsPortRange: {
     type: 'text',

@@ -158,9 +158,10 @@ function validateValue(spec: OptionSpec, value: Json | undefined): string | unde
     case 'boolean':
       return typeof value === 'boolean' ? undefined : `${is} true or false`
     case 'texts':
-      return value === undefined || (isList(value) && value.every((one) => typeof one === 'string'))
+      return value === undefined ||
+        (isList(value) && value.every((one) => typeof one === 'string' && new RegExp(spec.pattern ?? '').test(one)))
         ? undefined
-        : `${is} a list of strings`
+        : `${is} ${spec.like ?? 'a list of strings'}`
     case 'objects':
       return value === undefined || (isList(value) && value.every(isObject)) ? undefined : `${is} a list of objects`
     case 'object':

@@ -156,6 +156,7 @@ const container: Members = {
     '--store-limit',
     option('storeLimit'),
     when(not(given('escalationPolicy.enabled')), '--no-escalation-policy'),
+    each('podCIDRs', text('--pod-cidr=', item)),
     when(given('dnsPortRange'), text('--dns-port-range=', option('dnsPortRange'))),
     when(hasDnsPods, text('--dns-pods-namespace=', namespace)),
     when(hasControlPlanePods, text('--control-plane-pods-namespace=', namespace)),

@@ -46,6 +46,13 @@ export function registerAdmissionMetrics(
     },
     () => getManager().syncer.countHeldBack(),
   )
+  registry.gauge(
+    {
+      name: 'tenantry_syncer_guessed_pod_ranges',
+      help: 'Ranges that network isolation has guessed, because pods are outside the known pod ranges. See the condition PodRangesKnown.',
+    },
+    () => getManager().syncer.guessedPodRangeCount,
+  )
   registry.counter(
     {
       name: 'tenantry_syncer_endpoint_check_failures_total',

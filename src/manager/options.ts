@@ -73,6 +73,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly address?: string
   /** Addresses at which the manager may check external endpoints. @default see EgressOptions */
   readonly egress?: EgressOptions | undefined
+  /** See SyncerOptions. */
+  readonly podCidrs?: readonly string[] | undefined
   /** Ports for DNS servers. @default see DnsServersOptions */
   readonly dnsPortRange?: PortRange | undefined
   /** The namespace of the installation whose DNS pods serve the zones. @default the manager serves them */

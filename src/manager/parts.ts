@@ -103,6 +103,9 @@ export class ManagerParts {
         runtime?.load()
       },
       onHostAddresses: () => this.enqueueAll(this.dns.listOwnersWithServers()),
+      podCidrs: options.podCidrs,
+      // The status of a cluster that is being reconciled may not show its isolation yet.
+      onGuessedPodRanges: () => this.#enqueueSelected(() => true),
       onSharedServices: (id) => this.runtimes.findById(id)?.enqueue(),
       onNamedObject: (object) => this.runtimes.list().forEach((runtime) => runtime.noticeHostObject(object)),
       onOverheads: () => this.#enqueueSelected(({ status }) => status?.isolation?.quota !== undefined),

@@ -105,6 +105,7 @@ export interface ManagerSetup
       ManagerOptions,
       | 'namespace'
       | 'pod'
+      | 'podCidrs'
       | 'dnsPortRange'
       | 'dnsPodsNamespace'
       | 'leaseSeconds'
@@ -172,6 +173,7 @@ export function createManager({
   advertised = address === undefined ? [] : [address],
   namespace,
   pod,
+  podCidrs,
   dnsPortRange,
   dnsPodsNamespace,
   controlPlanePodsNamespace,
@@ -279,6 +281,7 @@ export function createManager({
     trafficMetrics: registerTrafficMetrics(runtime.registry),
     countEngineMove: registerEngineMetrics(runtime.registry, () => manager.countPendingEngineMoves()),
     countExit: registerExitMetric(runtime.registry),
+    podCidrs,
     dnsPortRange,
     dnsPodsNamespace,
     egress,

@@ -257,6 +257,20 @@ export class Syncer {
     return this.#engine.hostContext.addresses
   }
 
+  /**
+   * Returns the ranges that network isolation guesses for pods outside the known pod ranges. From then on,
+   * `onGuessedPodRanges` reports when they change.
+   */
+  watchGuessedPodRanges(): readonly string[] {
+    this.#engine.hostContext.noteIsolation()
+    return this.#engine.hostContext.guessedPodRanges
+  }
+
+  /** The number of those ranges. 0 until a virtual cluster has network isolation. */
+  get guessedPodRangeCount(): number {
+    return this.#engine.hostContext.guessedPodRanges.length
+  }
+
   /** The host rules of tenants that have none of their own. */
   get rules(): HostRules {
     return this.#rules
@@ -269,7 +283,8 @@ export class Syncer {
 
   /** The host's Service CIDRs, and the addresses and pod CIDRs of its nodes. */
   get hostRanges(): { readonly services: readonly string[]; readonly nodes: readonly string[] } {
-    return { services: this.#engine.ranges.known.flat(), nodes: listNodeRanges(this.#engine.host.nodes.list()) }
+    const nodes = [...listNodeRanges(this.#engine.host.nodes.list()), ...(this.#options.podCidrs ?? [])]
+    return { services: this.#engine.ranges.known.flat(), nodes }
   }
 
   /** Returns the interface through which a virtual cluster's API server gets Service addresses from the host. */

@@ -61,6 +61,7 @@ extraArgs:
   { api: 'cluster.x-k8s.io/v1beta2' },
   { api: 'cluster.x-k8s.io/v1beta2', set: ['namespaces={a,b}', 'crd.install=false'] },
   { set: ['resources.limits.memory=null,resources.limits.cpu=2'] },
+  { set: ['podCIDRs={198.19.0.0/16,2001:db8::/56}'] },
   { set: ['resources=null', 'nodeSelector=null', 'extraArgs=null'] },
   { set: ['nodeSelector.kubernetes\\.io/arch=amd64', 'tolerations[0].operator=Exists', 'priorityClassName=high'] },
   {
@@ -89,7 +90,7 @@ podDisruptionBudget: {maxUnavailable: 0}
 const REJECTED = [
   'replicas=2', 'replicas=0', 'replicas=2,database.existingSecret=db,database.migrateTo=postgres',
   'persistance.size=1Gi', 'storageClass=x', 'persistence=1', 'persistence=null', 'persistence.size=much', 'persistence.size=null', 'persistence.enabled=maybe', 'image.tag=20240101',
-  'image.pullPolicy=Sometimes', 'terminationGracePeriodSeconds=0', 'nodeSelector.disk=1', 'labels.tenantry\\.dev/component=x', 'tolerations=x', 'extraArgs={1}',
+  'image.pullPolicy=Sometimes', 'terminationGracePeriodSeconds=0', 'nodeSelector.disk=1', 'labels.tenantry\\.dev/component=x', 'tolerations=x', 'extraArgs={1}', 'podCIDRs={10.0.0.0}',
 ]
 
 /** Values in various spellings. */

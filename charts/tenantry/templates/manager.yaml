@@ -310,6 +310,9 @@ spec:
             {{- if not .Values.escalationPolicy.enabled }}
             - --no-escalation-policy
             {{- end }}
+            {{- range .Values.podCIDRs }}
+            - {{ printf "--pod-cidr=%v" . | toJson }}
+            {{- end }}
             {{- if .Values.dnsPortRange }}
             - {{ printf "--dns-port-range=%v" .Values.dnsPortRange | toJson }}
             {{- end }}

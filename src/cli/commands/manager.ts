@@ -11,6 +11,7 @@ import { dnsOptions, readDnsPortRange } from '../flags/dns.ts'
 import { choosePrograms } from '../../serving/programs.ts'
 import { kubernetesDirOption, readKubernetesDir } from '../flags/kubernetes-dir.ts'
 import { memoryOptions, readMemoryFlags } from '../flags/memory.ts'
+import { podCidrOption, readPodCidrs } from '../flags/pod-cidr.ts'
 import { readOwnPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_PROBE_PORT, type Pod } from '../../serving/pod.ts'
 import { readOwnVersion } from '../../operations/version.ts'
 import { readEgressFlags, egressOptions } from '../flags/egress.ts'
@@ -70,6 +71,7 @@ export const command: Command = {
         'run dedicated control planes as pods of the installation in this namespace; "tenantry install" sets it',
       default: 'they are child processes',
     },
+    ...podCidrOption,
     ...egressOptions,
     ...rulesOptions,
     ...memoryOptions,
@@ -150,6 +152,7 @@ async function readSettings(input: Input, pod: Pod | undefined): Promise<Manager
     dataDir,
     auditDir: auditDir && resolve(auditDir),
     backupDir: backupDir ? resolve(backupDir) : undefined,
+    podCidrs: readPodCidrs(input),
     dnsPortRange: readDnsPortRange(input),
     ...(await readPolicyFlags(input)),
     ...readMemoryFlags(input),

@@ -137,6 +137,10 @@ export const REASONS = {
     Unsupported: 'The Service cannot be shared, or only in part. The message gives the cause.',
     Rejected: 'The host or the virtual cluster has not accepted the Service. The message gives the cause.',
   },
+  PodRangesKnown: {
+    PodOutsideRanges:
+      'Pods on the host are outside the known pod ranges, so network isolation blocks guessed ranges. Set the installation option `podCIDRs`.',
+  },
   VersionApplied: {
     Applied: 'kube-apiserver serves with the settings of `spec.kubernetes`.',
     Downloading: 'The manager is downloading the programs. A previous API server keeps serving.',
@@ -202,6 +206,7 @@ export const EVENT_REASONS = {
   QuarantineLifted: 'The host administrator has lifted the quarantine.',
   ServiceNotShared:
     'An entry of `hostServices` or `publishedServices` is not in effect. See the condition ServicesShared.',
+  PodOutsideRanges: 'Network isolation has guessed a pod range. See the condition PodRangesKnown.',
   CredentialsRotated: 'A new `spec.credentialsVersion` has revoked the earlier admin kubeconfigs.',
   Expiring: 'The virtual cluster will be deleted soon, because of `spec.ttl`.',
   Expired: 'The virtual cluster is being deleted, because of `spec.ttl`.',

@@ -173,6 +173,7 @@ export interface Condition {
     | 'Quarantined'
     | 'ControlPlanePod'
     | 'ServicesShared'
+    | 'PodRangesKnown'
     | 'VersionApplied'
     | 'EngineChosen'
   readonly status: 'True' | 'False' | 'Unknown'

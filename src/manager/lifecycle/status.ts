@@ -49,6 +49,7 @@ const LIFETIMES: Readonly<Record<Condition['type'], Lifetime>> = {
   Synced: whileRunning,
   ControlPlanePod: whileRunning,
   ServicesShared: whileRunning,
+  PodRangesKnown: whileRunning,
   VersionApplied: whileRunning,
   EngineChosen: whileRunning,
   Exposed: whileReachable,

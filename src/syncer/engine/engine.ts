@@ -47,6 +47,10 @@ export interface EngineOptions extends WorkerOptions {
   onNamedObject?(object: ObjectName): void
   /** Called when the addresses of the host's nodes, pods or Services have changed. */
   onHostAddresses?(): void
+  /** The ranges of the host's pod addresses, in addition to the pod CIDRs of its nodes. @default none */
+  readonly podCidrs?: readonly string[] | undefined
+  /** Called when the result of `Syncer.watchGuessedPodRanges` changes. */
+  onGuessedPodRanges?(): void
   /** Called when the problems of a tenant's rules `hostServices` and `publishedServices` change. */
   onSharedServices?(uid: string): void
   /** Called when a virtual cluster is no longer synced. */
@@ -138,6 +142,8 @@ export class Engine {
       ranges: () => this.ranges.known.flat(),
       onClasses: () => options.onOverheads?.(),
       onNamedObject: (object) => options.onNamedObject?.(object),
+      podCidrs: options.podCidrs,
+      onGuessedPodRanges: () => options.onGuessedPodRanges?.(),
       onAddresses: () => options.onHostAddresses?.(),
       warn: (message) => options.onError?.(message, {}),
       steady,

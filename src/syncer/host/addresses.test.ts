@@ -2,10 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Informer, InformerEvent } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import { isInRange } from '../../machinery/ip.ts'
+import { MAX_PUBLIC_RANGES } from '../policy/pod-ranges.ts'
 import { tenantView } from '../fixture.ts'
 import { EMPTY_INFORMER } from './optional-informer.ts'
 import { networkPolicies, createIsolationPolicy } from '../resources/network-policy.ts'
-import { HostAddressBook, hostAddresses } from './addresses.ts'
+import { HostAddressBook, hostAddresses, RANGE_RETENTION_MS } from './addresses.ts'
 import { allows } from '../resources/network-policy-fixture.ts'
 
 const nodeWith = (annotations = {}, status = {}): KubeObject => ({
@@ -28,34 +30,111 @@ test('hostAddresses opens no address that a pod has or may get', () => {
   assert.deepEqual(openedBy(nodeWith(), ['192.168.3.4']), [])
 })
 
-function bookOf(node: KubeObject) {
-  const pods: KubeObject[] = []
+function createInformer(objects: KubeObject[]) {
   const handlers: ((event: InformerEvent) => void)[] = []
-  const warnings: string[] = []
-  const podInformer: Informer = {
+  const informer: Informer = {
     ...EMPTY_INFORMER,
-    list: () => pods,
+    list: () => objects,
     onEvent(handler) {
       handlers.push(handler)
       return () => undefined
     },
   }
+  const emit = (type: 'add' | 'delete', object: KubeObject): void => {
+    if (type === 'add') objects.push(object)
+    else objects.splice(objects.indexOf(object), 1)
+    for (const handler of handlers) handler({ type, object })
+  }
+  return { informer, emit }
+}
+
+function bookOf(node: KubeObject, hostPods: string[] = []) {
+  const [pods, nodes] = [createInformer([]), createInformer([node])]
+  const warnings: string[] = []
+  const time = { ms: 0 }
   const book = new HostAddressBook({
-    client: { list: () => assert.fail('the book lists nothing before a scan') },
-    nodes: { ...EMPTY_INFORMER, list: () => [node] },
-    pods: podInformer,
+    client: { list: async () => ({ metadata: {}, items: [] }) },
+    nodes: nodes.informer,
+    pods: pods.informer,
     ranges: () => [],
+    listHostPods: async () => new Set(hostPods),
+    steady: () => time.ms,
     onChange: () => warnings.push('changed'),
+    onGuessesChange: () => warnings.push('guessed'),
     warn: (message) => warnings.push(message),
   })
   book.start()
-  const addPod = (podIP: string): void => {
+  /** Returns the function that deletes the pod. */
+  const addPod = (podIP: string) => {
     const object = { metadata: {}, status: { podIP } }
-    pods.push(object)
-    for (const handler of handlers) handler({ type: 'add', object })
+    pods.emit('add', object)
+    return () => pods.emit('delete', object)
   }
-  return { book, warnings, addPod }
+  return { book, warnings, addPod, nodes, time }
 }
+
+test('HostAddressBook guesses a range at the first pod in it, and keeps it between short-lived pods', async () => {
+  const { book, warnings, addPod, time } = bookOf(nodeWith())
+  book.noteIsolation()
+  assert.deepEqual(book.guessed, [])
+  for (let i = 1; i <= 5; i++) {
+    addPod(`198.19.${i}.7`)()
+    time.ms += RANGE_RETENTION_MS - 1
+    await book.refreshApiServers()
+  }
+  assert.deepEqual(
+    [warnings, book.current.pods],
+    [
+      ['changed', 'guessed'],
+      ['10.244.0.0/16', '198.19.0.0/16'],
+    ],
+  )
+  time.ms += 1
+  await book.refreshApiServers()
+  assert.deepEqual([warnings.length, book.guessed, book.current.pods], [4, [], ['10.244.0.0/16']])
+})
+
+test('HostAddressBook bounds the ranges and their changes, however the pods are scattered', () => {
+  const { book, warnings, addPod } = bookOf(nodeWith())
+  assert.deepEqual(book.current.guessed, [])
+  const addresses = Array.from({ length: 2 * MAX_PUBLIC_RANGES }, (_, i) => [
+    `44.${i}.0.1`,
+    `2001:db8:${i.toString(16)}::1`,
+  ]).flat()
+  for (const address of addresses) {
+    addPod(address)
+    assert.ok(
+      book.current.pods.some((range) => isInRange(address, range)),
+      address,
+    )
+    assert.ok(book.current.guessed.length <= 2 * MAX_PUBLIC_RANGES)
+  }
+  warnings.length = 0
+  for (const address of addresses) addPod(`${address}0`)
+  assert.deepEqual(warnings, [])
+  assert.ok(!book.current.pods.some((range) => isInRange('8.8.8.8', range)))
+})
+
+test("HostAddressBook is ready for isolation only with the public ranges of the host's own pods", async () => {
+  const { book } = bookOf(nodeWith(), ['2001:db8:1:a::7', '192.168.3.4'])
+  await book.ready()
+  assert.deepEqual(book.current.guessed, [])
+  book.noteIsolation()
+  await book.ready()
+  assert.deepEqual(book.current.pods, ['10.244.0.0/16', '2001:db8:1::/56'])
+})
+
+test('HostAddressBook guesses nothing for the pods of a deleted node, or of one that it sees late', () => {
+  const { book, addPod, nodes } = bookOf(nodeWith())
+  book.noteIsolation()
+  const node = { metadata: {}, spec: { podCIDRs: ['10.245.0.0/24'] } }
+  addPod('10.245.0.9')
+  assert.deepEqual(book.guessed, ['10.0.0.0/8'])
+  nodes.emit('add', node)
+  assert.deepEqual(book.guessed, [])
+  nodes.emit('delete', node)
+  assert.deepEqual([book.guessed, book.current.pods], [[], ['10.244.0.0/15']])
+})
 
 test('HostAddressBook closes an opened address as soon as a pod gets it', () => {
   const { book, warnings, addPod } = bookOf(nodeWith())

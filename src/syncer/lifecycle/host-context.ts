@@ -53,6 +53,10 @@ export interface HostContextOptions {
   readonly sessions: ReadonlyMap<string, Session>
   /** The host's Service CIDRs. */
   ranges(): readonly string[]
+  /** The pod ranges that the host administrator names. */
+  readonly podCidrs?: readonly string[] | undefined
+  /** Called when the guessed pod ranges change. */
+  onGuessedPodRanges?(): void
   /** Called when the host's classes change. */
   onClasses?(): void
   /** See {@link NamedObjects}. */
@@ -80,7 +84,7 @@ export class HostContext {
   readonly #stops: (() => void)[] = []
 
   constructor(options: HostContextOptions) {
-    const { client, host, rules, ranges, steady } = options
+    const { client, host, rules, ranges, podCidrs, steady } = options
     this.#options = options
     // A client that is limited to some namespaces cannot tell who owns an address, so the host rules must list the
     // external ranges explicitly.
@@ -90,6 +94,7 @@ export class HostContext {
       nodes: host.nodes,
       pods: host.allPods,
       ranges,
+      podCidrs,
       outside: isConfined ? [] : rules.endpoints,
       steady,
     })
@@ -98,7 +103,11 @@ export class HostContext {
       nodes: host.nodes,
       pods: host.allPods,
       ranges,
+      podCidrs,
+      listHostPods: () => this.endpointPolicy.getHostPodAddresses(),
+      steady,
       onChange: () => this.#updateIsolation(),
+      onGuessesChange: () => options.onGuessedPodRanges?.(),
       warn: (message) => options.warn?.(message),
     })
     this.#servers = new ControlPlaneEndpoints(client)
@@ -178,6 +187,11 @@ export class HostContext {
   /** Rereads the host state that no watch reports. */
   async refresh(): Promise<void> {
     await this.#addressBook.refreshApiServers()
+    await this.#addressBook.refreshHostPods().catch((error: unknown) => {
+      this.#options.warn?.(
+        `cannot list the host's pods for network isolation; the next resync tries again: ${String(error)}`,
+      )
+    })
     await this.#classes.rediscover()
     await this.#hostnames?.refresh()
     await this.#fromHost.rediscover()
@@ -191,6 +205,16 @@ export class HostContext {
 
   get addresses(): HostAddresses {
     return this.#addressBook.current
+  }
+
+  get guessedPodRanges(): readonly string[] {
+    return this.#addressBook.guessed
+  }
+
+  /** Records that a virtual cluster has network isolation. */
+  noteIsolation(): void {
+    this.#addressBook.noteIsolation()
+    this.#addressBook.warnOfPlugin()
   }
 
   get overheads(): Readonly<Record<string, StringMap>> {
@@ -252,7 +276,7 @@ export class HostContext {
     const { host } = this.#options
     const rules = this.#resolveRules(tenant)
     if (rules.endpoints !== this.#options.rules.endpoints) this.endpointPolicy.setOutside(tenant.uid, rules.endpoints)
-    if (tenant.isolation?.networkPolicy !== undefined) this.#addressBook.warnOfPlugin()
+    if (tenant.isolation?.networkPolicy !== undefined) this.noteIsolation()
     return {
       rules,
       nodes: host.nodes,

@@ -65,6 +65,7 @@ suite('EndpointAddressPolicy', () => {
       nodes,
       pods,
       ranges: () => ['10.96.0.0/16', 'fd00::/112'],
+      podCidrs: ['198.51.7.0/24'],
       outside: ['192.0.2.0/24', '2001:db8::/32', 'fd02::/64', '10.50.0.0/16', '198.51.0.0/16'],
       steady: () => now,
     })
@@ -75,6 +76,10 @@ suite('EndpointAddressPolicy', () => {
     await addresses.lookUp('me', [address])
     return addresses.validate('me', address)
   }
+
+  test('rejects an unused address of a named pod range, although the rule endpoints allows it', async () => {
+    assert.match((await validate('198.51.7.9'))!, /pod network of the host cluster/)
+  })
 
   test("allows the tenant's own pods and external addresses", async () => {
     for (const address of ['10.244.1.7', 'fd01::7', 'fd01:0:0::7', '192.0.2.10', '2001:db8::1', '10.50.0.10'])

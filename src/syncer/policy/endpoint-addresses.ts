@@ -10,11 +10,12 @@
 import { extractEmbeddedIPv4, createEgressPolicy } from '../../apiserver/dial/egress-policy.ts'
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
-import { formatAddress, maskAddress, parseAddress, parsePrefix } from '../../machinery/ip.ts'
+import { formatAddress, parseAddress } from '../../machinery/ip.ts'
 import type { KubeList, KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { Pod } from '../../machinery/types/generated/kinds.ts'
 import { identityOf, labels, MANAGED_BY_VALUE } from '../identity.ts'
+import { CidrSet } from './ip-blocks.ts'
 import type { NodeObject } from './partial-object.ts'
 
 export interface EndpointAddressPolicyOptions {
@@ -25,6 +26,8 @@ export interface EndpointAddressPolicyOptions {
   readonly pods: Informer
   /** The host's Service CIDRs. */
   ranges(): readonly string[]
+  /** Pod ranges besides those of the nodes. @default none */
+  readonly podCidrs?: readonly string[] | undefined
   /** The rule `endpoints`. */
   readonly outside: readonly string[]
   /** Monotonic time in milliseconds. */
@@ -132,7 +135,7 @@ export class EndpointAddressPolicy {
 
   /** Classifies an address like `#classifyFromCache`, without the rule `endpoints`, which only a synced tenant has. */
   classifyByOwner(tenant: string, text: string): string | undefined {
-    const { pods, ranges } = this.#options
+    const { nodes, pods, ranges, podCidrs = [] } = this.#options
     const parsed = parseAddress(text)
     if (parsed === undefined) return 'it is not an IP address'
     // A gateway such as NAT64 translates some IPv6 addresses to the IPv4 address that they embed.
@@ -140,7 +143,7 @@ export class EndpointAddressPolicy {
     const address = formatAddress(bytes)
     if (defaultEgressPolicy.classify(address) === 'no')
       return 'it is a loopback, link-local, multicast or metadata address'
-    const nodeAddresses = (this.#nodeAddresses ??= new NodeAddresses(this.#options.nodes.list()))
+    const nodeAddresses = (this.#nodeAddresses ??= new NodeAddresses(nodes.list(), podCidrs))
     if (nodeAddresses.has(address)) return HOST_MACHINE_MESSAGE
     const owners = pods.byIndex(POD_ADDRESS_INDEX, address)
     if (owners.length > 0) return owners.every((pod) => identityOf(pod)?.tenant === tenant) ? '' : FOREIGN_POD_MESSAGE
@@ -230,38 +233,19 @@ class NodeAddresses {
   readonly #addresses = new Set<string>()
   readonly podNetwork: CidrSet
 
-  constructor(nodes: readonly KubeObject[]) {
+  constructor(nodes: readonly KubeObject[], podCidrs: readonly string[]) {
     for (const { status } of nodes)
       for (const { address } of (status as { addresses?: { address: string }[] } | undefined)?.addresses ?? []) {
         const parsed = parseAddress(address)
         if (parsed !== undefined) this.#addresses.add(formatAddress(parsed.bytes))
       }
-    this.podNetwork = new CidrSet(nodes.flatMap(({ spec }: NodeObject) => spec?.podCIDRs ?? [spec?.podCIDR]))
+    this.podNetwork = new CidrSet([
+      ...podCidrs,
+      ...nodes.flatMap(({ spec }: NodeObject) => spec?.podCIDRs ?? [spec?.podCIDR]),
+    ])
   }
 
   has(address: string): boolean {
     return this.#addresses.has(address)
-  }
-}
-
-/** A set of CIDRs. The cost of a lookup grows with the number of distinct prefix lengths, not of CIDRs. */
-class CidrSet {
-  /** Network addresses of both families, by prefix length. */
-  readonly #networks = new Map<number, Set<string>>()
-
-  constructor(ranges: readonly (string | undefined)[]) {
-    for (const range of ranges) {
-      const prefix = range === undefined ? undefined : parsePrefix(range)
-      if (prefix === undefined) continue
-      const { bits } = prefix
-      const networks = this.#networks.get(bits) ?? new Set()
-      this.#networks.set(bits, networks.add(formatAddress(maskAddress(prefix.address.bytes, bits))))
-    }
-  }
-
-  contains(bytes: Uint8Array): boolean {
-    for (const [bits, networks] of this.#networks)
-      if (networks.has(formatAddress(maskAddress(bytes, bits)))) return true
-    return false
   }
 }

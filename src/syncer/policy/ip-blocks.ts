@@ -1,5 +1,5 @@
 /** Set operations on NetworkPolicy IP blocks: a CIDR minus exceptions. Any two CIDRs are either nested or disjoint. */
-import { contains } from '../../machinery/ip.ts'
+import { contains, formatAddress, maskAddress, parsePrefix } from '../../machinery/ip.ts'
 
 export interface IpBlock {
   readonly cidr: string
@@ -26,4 +26,26 @@ export function covers({ cidr, except = [] }: IpBlock, ranges: readonly string[]
   const whole = (range: string): boolean =>
     contains(cidr, range) && !except.some((hole) => contains(hole, range) || contains(range, hole))
   return family.length > 0 && family.every(whole)
+}
+
+/** A set of CIDRs. The cost of a lookup grows with the number of distinct prefix lengths, not of CIDRs. */
+export class CidrSet {
+  /** Network addresses of both families, by prefix length. */
+  readonly #networks = new Map<number, Set<string>>()
+
+  constructor(ranges: readonly (string | undefined)[]) {
+    for (const range of ranges) {
+      const prefix = range === undefined ? undefined : parsePrefix(range)
+      if (prefix === undefined) continue
+      const { bits } = prefix
+      const networks = this.#networks.get(bits) ?? new Set()
+      this.#networks.set(bits, networks.add(formatAddress(maskAddress(prefix.address.bytes, bits))))
+    }
+  }
+
+  contains(bytes: Uint8Array): boolean {
+    for (const [bits, networks] of this.#networks)
+      if (networks.has(formatAddress(maskAddress(bytes, bits)))) return true
+    return false
+  }
 }

@@ -3,7 +3,7 @@ import { suite, test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
 import { tenantView } from '../fixture.ts'
 import { networkPolicies, ISOLATION_POLICIES, createIsolationPolicy } from '../resources/network-policy.ts'
-import { hostAddresses } from '../host/addresses.ts'
+import { hostAddresses, type AddressSources } from '../host/addresses.ts'
 import type { NetworkIsolation, PolicySpec } from './network-isolation.ts'
 import { allows, type Connection, type ModelPod } from '../resources/network-policy-fixture.ts'
 import type { NetworkPolicy } from '../../machinery/types/generated/kinds.ts'
@@ -54,17 +54,19 @@ suite('network isolation', () => {
     readonly own?: readonly PolicySpec[]
     /** Whether a tenant policy is missing on the host. */
     readonly lost?: boolean
+    /** What differs on the host. */
+    readonly host?: Partial<AddressSources>
   }
 
   /** Whether traffic between a tenant pod and an address is allowed, given the tenant's policies. */
   const passes = (
     networkIsolation: NetworkIsolation,
     address: string,
-    { direction = 'to', port = 443, own = [], lost = false }: Scenario = {},
+    { direction = 'to', port = 443, own = [], lost = false, host }: Scenario = {},
   ): boolean => {
     const view = tenantView({
       isolation: { networkPolicy: networkIsolation },
-      hostAddresses: hostAddresses(found),
+      hostAddresses: hostAddresses({ ...found, ...host }),
       servers: [dns],
     })
     const names = Object.keys(ISOLATION_POLICIES) as (keyof typeof ISOLATION_POLICIES)[]
@@ -117,6 +119,63 @@ suite('network isolation', () => {
       assert.equal(passes({}, address, { direction: 'from' }), true, address)
     assert.equal(passes({}, '10.244.7.2', { direction: 'from' }), false)
   })
+
+  const withCidrs = (...ranges: string[]) => ranges.map((range) => ({ metadata: {}, spec: { podCIDRs: [range] } }))
+  for (const [title, host, blocked, open] of [
+    [
+      'public podCIDRs',
+      { nodes: withCidrs('198.19.1.0/24', '2001:db8:1:a::/64'), pods: [] },
+      ['198.19.1.9', '2001:db8:1:a::9'],
+      [],
+    ],
+    [
+      'podCIDRs that are far apart',
+      { nodes: withCidrs('10.244.7.0/24', '198.19.1.0/24', '1.0.0.0/24') },
+      ['198.19.1.9', '1.0.0.9', '10.244.7.9'],
+      [],
+    ],
+    [
+      'named ranges',
+      { nodes: [], pods: [], podCidrs: ['198.19.0.0/20', '2001:db8:1::/48'] },
+      ['198.19.2.9', '2001:db8:1:ffff::9'],
+      ['198.19.16.1'],
+    ],
+    [
+      'a named range around the podCIDRs',
+      { nodes: withCidrs('198.19.1.0/24'), pods: [], podCidrs: ['198.19.0.0/20'] },
+      ['198.19.2.9'],
+      ['198.19.16.1'],
+    ],
+    [
+      'pods and no known range',
+      { nodes: [], pods: ['198.19.1.9', '2001:db8:1:a::9'] },
+      ['198.19.2.9', '2001:db8:1:b::9', '10.0.0.9'],
+      [],
+    ],
+    [
+      'pods outside the named range',
+      { podCidrs: ['10.244.0.0/16'], pods: ['240.1.0.9', '2001:db8:1:a::9'] },
+      ['240.1.0.9', '2001:db8:1:a::9'],
+      [],
+    ],
+  ] as const)
+    test(`blocks the pod network in both directions, but not the internet, on a host with ${title}`, () => {
+      const everywhere = ['0.0.0.0/0', '::/0'].map((cidr) => ({ ipBlock: { cidr } }))
+      const allowAll = {
+        podSelector: {},
+        policyTypes: ['Ingress', 'Egress'],
+        ingress: [{ from: everywhere }],
+        egress: [{ to: everywhere }],
+      }
+      for (const direction of ['to', 'from'] as const)
+        for (const own of [[], [allowAll]])
+          for (const isolation of [{}, { publicEgress: { except: [] } }]) {
+            const isOpen = (address: string) => passes(isolation, address, { direction, own, host })
+            assert.deepEqual(blocked.filter(isOpen), [], direction)
+            for (const address of [...open, '8.8.8.8', '2001:db8:2::7'])
+              assert.ok(isOpen(address), `${direction} ${address}`)
+          }
+    })
 
   test('lets the host administrator disable public egress or allow a private range', () => {
     assert.equal(passes({ publicEgress: { enabled: false } }, '198.51.100.7'), false)

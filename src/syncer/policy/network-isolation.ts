@@ -77,7 +77,9 @@ export function getAllowedEgress(
 ): readonly AllowedTraffic[] {
   const { enabled = true, cidr, except = BLOCKED_CIDRS } = publicEgress
   const blocks = enabled
-    ? (cidr === undefined ? ALL_CIDRS : [cidr]).map((one) => subtractRanges(one, [...except, ...host.own]))
+    ? (cidr === undefined ? ALL_CIDRS : [cidr]).map((one) =>
+        subtractRanges(one, [...except, ...host.own, ...host.pods]),
+      )
     : []
   const peers = blocks.filter((block) => block !== undefined).map((ipBlock) => ({ ipBlock }))
   return [

@@ -13,6 +13,7 @@ import type { Running } from '../cluster-runtime.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
 import { describeDns } from '../settings/dns.ts'
 import { describeEngine } from './auto-engine.ts'
+import { observePodRanges } from './pod-ranges.ts'
 import { reportExceededQuota } from './quota-change.ts'
 import { describeRules } from './rules.ts'
 import { observeSharedServices } from './shared-services.ts'
@@ -83,6 +84,7 @@ export async function describeServing(
       hasOwnNodes ? ['Synced', 'True', 'OwnNodes', OWN_NODES_MESSAGE] : describeSync(status),
       ...findings,
       ...(engine === undefined ? [] : [engine.condition]),
+      ...observePodRanges(context, current, isolation),
       ...observeSharedServices(context, current, rules),
       ...(await describeRules(context, current, rules, isolation)),
       ...describeDns(context, object, dns),
