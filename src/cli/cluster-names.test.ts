@@ -17,15 +17,15 @@ test('parseInput splits NAMESPACE/NAME for the commands that name a virtual clus
   assert.deepEqual(await parse('extend team/a 1h'), ['team', 'a', '1h'])
   assert.deepEqual(await parse('fork other/a team/b'), ['team', 'other/a', 'b'])
   assert.deepEqual(await parse('delete team/a b -n team'), ['team', 'a', 'b'])
+  assert.deepEqual(await parse('delete team/a b'), [undefined, 'team/a', 'b'])
+  assert.deepEqual(await parse('delete b team/a other/b'), [undefined, 'b', 'team/a', 'other/b'])
 })
 
-test('parseInput rejects names that are malformed or disagree on the namespace', async () => {
+test('parseInput rejects names that are malformed or contradict --namespace', async () => {
   for (const word of ['a/b/c', '/a', 'a/', '..', '../a', 'a%2f', ''])
     await assert.rejects(parse(`status ${word}`), /is not a name of a virtual cluster/)
   await assert.rejects(parse('status a -n x/y'), /--namespace is "x\/y"/)
   await assert.rejects(parse('delete team/a -n other'), /contradicts --namespace/)
-  await assert.rejects(parse('delete team/a b'), /do not name the same namespace/)
-  await assert.rejects(parse('delete team/a other/b'), /do not name the same namespace/)
 })
 
 test('restore, convert and create --dry-run reject an empty namespace', async () => {

@@ -22,30 +22,19 @@ export function checkNamespaceOption(namespace: string): void {
 }
 
 /**
- * Returns the one namespace that the names and --namespace agree on. A plain name never takes the namespace of another
- * name, because a command could then delete the wrong virtual cluster.
+ * Returns the namespace that --namespace or all names state. A bare name never takes the namespace of another name, because
+ * a command could then delete the wrong virtual cluster.
  *
- * @throws CliError
+ * @throws CliError if a name contradicts --namespace
  */
 export function findCommonNamespace(names: readonly ClusterName[], option: string | undefined): string | undefined {
-  const qualified = names.find(({ namespace }) => namespace !== undefined)
-  if (qualified === undefined) return option
-  const namespace = option ?? qualified.namespace
+  const namespace = option ?? names[0]?.namespace
   const other = names.find((one) => (one.namespace ?? option) !== namespace)
   if (other === undefined) return namespace
-  if (option !== undefined)
-    throw new CliError(
-      `"${formatName(other)}" contradicts --namespace "${option}"`,
-      exitCodes.usage,
-      'Leave out --namespace.',
-    )
+  if (option === undefined) return undefined
   throw new CliError(
-    `"${formatName(qualified)}" and "${formatName(other)}" do not name the same namespace`,
+    `"${other.namespace!}/${other.name}" contradicts --namespace "${option}"`,
     exitCodes.usage,
-    'Write the namespace before every name, and run the command once for each namespace.',
+    'Leave out --namespace.',
   )
-}
-
-function formatName({ namespace, name }: ClusterName): string {
-  return namespace === undefined ? name : `${namespace}/${name}`
 }

@@ -37,7 +37,8 @@ export interface Command {
   /** Whether the positional arguments name existing virtual clusters, for shell completion. */
   readonly completesClusterNames?: boolean
   /**
-   * Whether a positional argument is `[NAMESPACE/]NAME`. The command receives the name, and the namespace as --namespace.
+   * Whether a positional argument is `[NAMESPACE/]NAME`. If all of them have the same namespace, the command
+   * receives the names, and the namespace as --namespace.
    * @default `completesClusterNames`
    */
   readonly isClusterName?: (word: string, index: number) => boolean
@@ -152,7 +153,7 @@ export function parseInput(command: Command, args: readonly string[]): Input {
   return splitClusterNames(command, { words: parsed.positionals, options: parsed.values as Input['options'], rest })
 }
 
-/** Moves the namespace of `NAMESPACE/NAME` arguments to --namespace. @throws CliError */
+/** Moves the common namespace of `NAMESPACE/NAME` arguments to --namespace. @throws CliError */
 function splitClusterNames(command: Command, input: Input): Input {
   const given = input.options['namespace']
   const option = typeof given === 'string' ? given : undefined
@@ -163,6 +164,7 @@ function splitClusterNames(command: Command, input: Input): Input {
     names.filter((name) => name !== undefined),
     option,
   )
+  if (namespace === undefined) return input
   return {
     ...input,
     words: input.words.map((word, index) => names[index]?.name ?? word),

@@ -9,7 +9,7 @@ import { kubeconfigPaths, loadContext, type Context, type LoadOptions } from '..
 import { Transport } from '../client/transport.ts'
 import type { LabeledHost } from '../operations/virtual-clusters.ts'
 import { readString, type Input } from './command.ts'
-import { readMark } from '../operations/connect/contexts.ts'
+import { readCurrentContext, readMark } from '../operations/connect/contexts.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
 import { printMessage } from './output.ts'
 import { printOnSignal } from './signals.ts'
@@ -17,38 +17,91 @@ import { readState } from './state.ts'
 import { TenantCheckWire } from '../operations/tenant-check.ts'
 import { SlowRequestWire } from '../operations/slow-request-notice.ts'
 
+/** A host namespace that the user's context points to. */
+export interface ContextNamespace {
+  readonly namespace: string
+  /** False for `default`, which many tools write into a context, and for the namespace of the pod that runs the command. */
+  readonly isSelected: boolean
+}
+
 export interface OpenHost extends LabeledHost, AsyncDisposable {
   /** The kubeconfig and context by which another command finds this host. */
   readonly contextSource: ContextSource
   /** The virtual cluster, `namespace/name`, whose context pointed to this host. */
   readonly cluster?: string
+  /** The namespace of that virtual cluster, and that of the host's context. */
+  readonly contextNamespaces: readonly ContextNamespace[]
 }
 
 /**
  * Opens the host that the options name, else a running `up`, else the current kubeconfig. The context of a virtual cluster
- * resolves to its host. Prints the chosen host on standard error.
+ * resolves to its host. Prints the chosen host on standard error. A command that acts on virtual clusters calls
+ * `resolveTarget` instead.
  */
 export async function openHost(input: Input): Promise<OpenHost> {
   const choice = choose(input)
   const host = await open(choice, input)
-  const cluster = choice.embedded === true ? await findCurrentCluster(host.contextSource) : undefined
-  return cluster === undefined ? host : { ...host, cluster }
+  if (choice.embedded !== true) return host
+  const current = await find(chooseKubeconfig(undefined, undefined)).catch(() => undefined)
+  if (current !== undefined && isSameEmbeddedHost(current.connection, host.connection))
+    return { ...host, ...describeContext(current) }
+  if (readString(input, 'data-dir') === undefined && (await hasExplicitKubeconfig()))
+    printMessage(
+      `warning: KUBECONFIG${current === undefined ? '' : ` (${current.connection.server})`} is ignored, because "tenantry up" is running; to use it, add --kubeconfig FILE or --host-context NAME, or run "tenantry down"`,
+    )
+  return host
 }
 
-/** Returns the virtual cluster of the user's current context, if that virtual cluster runs on the given host. */
-async function findCurrentCluster({ kubeconfig }: ContextSource): Promise<string | undefined> {
-  const mark = readMark((await loadContext({}).catch(() => undefined))?.fields)
-  return mark?.host?.kubeconfig === kubeconfig ? mark.cluster : undefined
+/** An embedded host has its own CA, and can have several addresses. */
+function isSameEmbeddedHost(one: Connection, other: Connection): boolean {
+  return one.server === other.server || (one.ca !== undefined && one.ca === other.ca)
+}
+
+/** A KUBECONFIG without a current context names no host. It is only the file that `connect` writes to. */
+async function hasExplicitKubeconfig(): Promise<boolean> {
+  if (!process.env['KUBECONFIG']) return false
+  const contexts = await Promise.allSettled(kubeconfigPaths().map((file) => readCurrentContext(file)))
+  return contexts.some((result) => result.status === 'rejected' || result.value.name !== undefined)
+}
+
+function describeContext({
+  connection,
+  contextSource,
+  cluster,
+}: Found): Pick<OpenHost, 'cluster' | 'contextNamespaces'> {
+  const { namespace } = connection
+  const isSelected = namespace !== 'default' && contextSource.context !== undefined
+  const own = namespace === undefined ? [] : [{ namespace, isSelected }]
+  if (cluster === undefined) return { contextNamespaces: own }
+  return { cluster, contextNamespaces: [{ namespace: cluster.split('/')[0]!, isSelected: true }, ...own] }
+}
+
+/** Whether a kubeconfig context leads to this host. A context that is gone does not. */
+export async function leadsToHost(source: ContextSource, host: OpenHost): Promise<boolean> {
+  return loadSource(source).then(
+    ({ connection }) => connection.server === host.connection.server,
+    () => false,
+  )
+}
+
+export function formatContextSource({ kubeconfig, context }: ContextSource): string {
+  return context === undefined ? kubeconfig : `${kubeconfig}, context ${context}`
 }
 
 /** The cluster of `--kubeconfig` and `--context`, as kubectl finds it; never a running `up`. */
 export async function openCluster(input: Input): Promise<OpenHost> {
   const kubeconfig = readString(input, 'kubeconfig')
   const context = readString(input, 'context')
-  return open(
+  const host = await open(
     { ...chooseKubeconfig(kubeconfig, context), hint: 'Name a cluster with --kubeconfig FILE or --context NAME.' },
     input,
   )
+  const up = readState(undefined)
+  if (up !== undefined && !(await leadsToHost({ kubeconfig: up.kubeconfig }, host)))
+    printMessage(
+      `note: "tenantry up" is running in ${up.dataDir}, so commands such as "create" use its host instead of this one; give them --kubeconfig FILE or --host-context NAME, or run "tenantry down"`,
+    )
+  return host
 }
 
 interface Choice {
@@ -77,7 +130,8 @@ const REQUEST_TIMEOUT_MS = 35_000
 const TICK_BUDGET_MS = 10
 
 async function open(choice: Choice, input: Input): Promise<OpenHost> {
-  const { source, contextSource, cluster, ...found } = await find(choice)
+  const found = await find(choice)
+  const { source, contextSource } = found
   const connection: Connection = { ...found.connection, source: contextSource }
   const label = `${connection.server} (${source})`
   printMessage(`host: ${label}`)
@@ -95,7 +149,7 @@ async function open(choice: Choice, input: Input): Promise<OpenHost> {
     connection,
     label,
     contextSource,
-    ...(cluster !== undefined && { cluster }),
+    ...describeContext(found),
     again: (words, without) => formatCommandLine(words, input, without),
     notify: printMessage,
     notifyOnInterrupt: printOnSignal,
@@ -136,16 +190,13 @@ async function find({ source: named, kubeconfig, context, hint }: Choice): Promi
     return { connection, contextSource, source: named }
   }
   const contextSource = mark.host!
-  const host = await load({
-    env: { ...process.env, KUBECONFIG: contextSource.kubeconfig },
-    ...(contextSource.context !== undefined && { context: contextSource.context }),
-  })
-  const where =
-    contextSource.context === undefined
-      ? contextSource.kubeconfig
-      : `${contextSource.kubeconfig}, context ${contextSource.context}`
-  const source = `${where}; the current context belongs to virtual cluster ${mark.cluster}`
+  const host = await loadSource(contextSource)
+  const source = `${formatContextSource(contextSource)}; the current context belongs to virtual cluster ${mark.cluster}`
   return { connection: host.connection, contextSource, source, cluster: mark.cluster }
+}
+
+function loadSource({ kubeconfig, context }: ContextSource): Promise<Context> {
+  return load({ env: { ...process.env, KUBECONFIG: kubeconfig }, ...(context !== undefined && { context }) })
 }
 
 async function load(

@@ -1,43 +1,30 @@
 /**
- * Chooses the host namespace when --namespace is absent. The default is `tenantry`, whatever the kubeconfig says, because
- * scripts rely on it. The namespace of the context applies only where the host denies the default.
+ * Decides which host namespace a bare name refers to. The default is `tenantry`, whatever the kubeconfig says, because
+ * scripts rely on it. The namespace of the context applies only where the host denies the default. A kubectl user expects
+ * the namespace of the context, so a name that both namespaces have is ambiguous.
  */
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
-import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { readString, type Input } from './command.ts'
-import type { OpenHost } from './host.ts'
-import { printMessage } from './output.ts'
+import type { ContextNamespace, OpenHost } from './host.ts'
 import { isAllowed } from '../operations/access.ts'
-import { CliError, exitCodes } from '../operations/errors.ts'
+import { CliError, exitCodes, toCliError } from '../operations/errors.ts'
 import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
 
-/**
- * Returns the namespace of the virtual clusters that a command names.
- * @param formatOption returns the option that selects another namespace
- */
-export async function resolveNamespace(
-  { client, connection }: OpenHost,
-  input: Input,
-  formatOption = (other: string): string => `-n ${other}`,
-): Promise<string> {
-  const given = readNamespaceOption(input)
-  if (given !== undefined) return given
-  const { namespace = DEFAULT_NAMESPACE } = connection
-  if (namespace === DEFAULT_NAMESPACE) return DEFAULT_NAMESPACE
-  if (await hasAccess(client, DEFAULT_NAMESPACE)) {
-    // kubectl would use the namespace of the context.
-    if (namespace !== 'default')
-      printMessage(
-        `using namespace "${DEFAULT_NAMESPACE}"; to use the namespace of the context, add ${formatOption(namespace)}`,
-      )
-    return DEFAULT_NAMESPACE
-  }
-  printMessage(
-    `using namespace "${namespace}" of the context: no permission for virtual clusters in "${DEFAULT_NAMESPACE}"`,
-  )
-  return namespace
+export interface NamespaceChoice {
+  readonly namespace: string
+  /** The other namespaces that the user may have meant. */
+  readonly alternatives: readonly ContextNamespace[]
+}
+
+/** Chooses the namespace for a command line without --namespace. */
+export async function chooseNamespace({ client, connection, contextNamespaces }: OpenHost): Promise<NamespaceChoice> {
+  const { namespace: own = DEFAULT_NAMESPACE } = connection
+  const namespace = own === DEFAULT_NAMESPACE || (await hasAccess(client, DEFAULT_NAMESPACE)) ? DEFAULT_NAMESPACE : own
+  // A user who has no permission in the default namespace cannot have meant it.
+  const excluded = [namespace, DEFAULT_NAMESPACE]
+  return { namespace, alternatives: contextNamespaces.filter((one) => !excluded.includes(one.namespace)) }
 }
 
 /** Returns false only on an explicit denial, so that a failed review never redirects a command to another namespace. */
@@ -46,34 +33,46 @@ async function hasAccess(client: Client, namespace: string): Promise<boolean> {
   return (await Promise.all(reviews)).includes(true)
 }
 
-/**
- * Lists the virtual clusters of --namespace, or else of all namespaces. A user who may not list all namespaces, and has not
- * asked for them with --all-namespaces, gets the namespace of the context.
- */
-export async function listVirtualClusters(host: OpenHost, input: Input): Promise<readonly VirtualCluster[]> {
-  const labelSelector = readString(input, 'selector')
-  const list = async (namespace: string | undefined): Promise<readonly VirtualCluster[]> => {
-    const query = {
-      ...(namespace !== undefined && { namespace }),
-      ...(labelSelector !== undefined && { labelSelector }),
-    }
-    return (await host.client.list<VirtualCluster>(resources.virtualclusters, query)).items
-  }
-  if (input.options['all-namespaces'] === true) return list(undefined)
-  const given = readString(input, 'namespace')
-  if (given !== undefined) return list(given)
+/** Whether a namespace has a virtual cluster. */
+export type Presence = 'present' | 'absent' | 'forbidden'
+
+/** @throws CliError if the host fails, because a failure does not show that the virtual cluster is absent */
+export async function checkPresence(client: Client, namespace: string, name: string): Promise<Presence> {
   try {
-    return await list(undefined)
+    await client.get(resources.virtualclusters, name, { namespace })
+    return 'present'
   } catch (error) {
-    if (!isReason(error, 'Forbidden')) throw error
-    for (const namespace of new Set([host.connection.namespace ?? DEFAULT_NAMESPACE, DEFAULT_NAMESPACE])) {
-      const items = await list(namespace).catch(() => undefined)
-      if (items === undefined) continue
-      printMessage(`showing namespace "${namespace}" only: no permission to list virtual clusters in all namespaces`)
-      return items
-    }
-    throw error
+    if (isReason(error, 'NotFound')) return 'absent'
+    if (isReason(error, 'Forbidden')) return 'forbidden'
+    throw toCliError(error, `cannot check whether namespace "${namespace}" has a virtual cluster "${name}"`)
   }
+}
+
+export interface Conflict {
+  readonly namespace: string
+  readonly presence: Exclude<Presence, 'absent'>
+}
+
+/** Returns the first alternative that has a match, or that the user has selected and may not read. */
+export async function findConflict(
+  alternatives: readonly ContextNamespace[],
+  check: (namespace: string) => Promise<Presence>,
+): Promise<Conflict | undefined> {
+  for (const { namespace, isSelected } of alternatives) {
+    const presence = await check(namespace)
+    if (presence === 'present' || (presence === 'forbidden' && isSelected)) return { namespace, presence }
+  }
+  return undefined
+}
+
+/** In `delete shop/a b`, the user may have meant `shop/b`. That cannot be so in `delete shop/b b`. */
+export function listNeighborNamespaces(
+  qualified: ReadonlyMap<string, readonly { readonly name: string }[]>,
+  name: string,
+): ContextNamespace[] {
+  return [...qualified]
+    .filter(([, clusters]) => !clusters.some((cluster) => cluster.name === name))
+    .map(([namespace]) => ({ namespace, isSelected: true }))
 }
 
 export function readNamespace(input: Input): string {

@@ -1,17 +1,22 @@
 /** The part that `pause` and `resume` share. */
-import type { Phase } from '../manager/api/virtual-cluster.ts'
 import { exitCodes } from '../operations/errors.ts'
 import { setOnePaused, PAUSE_TIMEOUT_SECONDS } from '../operations/pausing.ts'
 import { runForEach } from './batch.ts'
-import { readSeconds, type Input } from './command.ts'
-import { openHost } from './host.ts'
-import { resolveNamespace } from './namespace.ts'
+import { readSeconds, type Command, type Input } from './command.ts'
+import { readSelection } from './flags/selection.ts'
+import { resolveTarget } from './target.ts'
 
-/** Sets `spec.paused` of each named virtual cluster and waits for `phase`. */
-export async function setPaused(input: Input, paused: boolean, phase: Phase): Promise<number> {
+/** Sets `spec.paused` of each named or selected virtual cluster and waits for the result. */
+export async function setPaused(command: Command, input: Input, paused: boolean): Promise<number> {
   const timeout = readSeconds(input, 'timeout') ?? (paused ? PAUSE_TIMEOUT_SECONDS : 60)
-  await using host = await openHost(input)
-  const namespace = await resolveNamespace(host, input)
-  await runForEach(input.words, (name) => setOnePaused(host, { namespace, name, paused, phase, timeout }))
+  const phase = paused ? 'Paused' : 'Running'
+  const selection = readSelection(command, input)
+  await using target = await resolveTarget(input, { intent: 'change', selection })
+  await runForEach(
+    target,
+    ({ host, namespace, name, listed }) =>
+      setOnePaused(host, { namespace, name, uid: listed?.metadata.uid, paused, phase, timeout }),
+    selection,
+  )
   return exitCodes.ok
 }

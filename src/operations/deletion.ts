@@ -4,29 +4,24 @@ import { resources } from '../client/resources.ts'
 import { isDeletionConfirmed, type DeletionBlock } from '../manager/api/deletion.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { removeContextsOf } from './connect/contexts.ts'
-import { CliError, toCliError } from './errors.ts'
+import { CliError, exitCodes } from './errors.ts'
 import { getVirtualCluster, waitFor, type Host } from './virtual-clusters.ts'
-
-export async function listNames({ client }: Host, namespace: string, labelSelector?: string): Promise<string[]> {
-  try {
-    const query = { namespace, ...(labelSelector !== undefined && { labelSelector }) }
-    return (await client.list(resources.virtualclusters, query)).items.map(({ metadata }) => metadata.name!)
-  } catch (error) {
-    throw toCliError(error, 'cannot list virtual clusters')
-  }
-}
 
 interface DeleteRequest {
   readonly namespace: string
   readonly name: string
+  /** Restricts the request to this object, so that it spares a newer virtual cluster of the same name. */
+  readonly uid?: string | undefined
   readonly seconds: number
   readonly wait: boolean
   readonly dryRun: boolean
 }
 
-export async function deleteOne(host: Host, { namespace, name, seconds, wait, dryRun }: DeleteRequest): Promise<void> {
+export async function deleteOne(host: Host, request: DeleteRequest): Promise<void> {
+  const { namespace, name, seconds, wait, dryRun } = request
   const started = performance.now()
   const { uid } = (await getVirtualCluster(host, namespace, name)).metadata
+  if (uid !== (request.uid ?? uid)) throw new CliError(`virtual cluster "${name}" was replaced`, exitCodes.notFound)
   await host.client.delete(resources.virtualclusters, name, { namespace, preconditions: { uid: uid! }, dryRun })
   if (dryRun) return host.notify(`dry run: virtual cluster "${name}" would be deleted`)
   for (const context of await removeContextsOf(kubeconfigPaths()[0], uid!)) host.notify(`context "${context}" removed`)

@@ -4,7 +4,7 @@ import { isAsleep, isServingPreviousSpec, readStop } from '../manager/api/lifecy
 import { isSyncStopped } from '../manager/api/quarantine.ts'
 import { WAKE_ANNOTATION } from '../manager/api/sleep.ts'
 import type { Phase, VirtualCluster } from '../manager/api/virtual-cluster.ts'
-import { CliError, toCliError } from './errors.ts'
+import { CliError, exitCodes, toCliError } from './errors.ts'
 import { checkManagerLease } from './manager-liveness.ts'
 import { getVirtualCluster, waitFor, type Host } from './virtual-clusters.ts'
 
@@ -14,17 +14,21 @@ export const PAUSE_TIMEOUT_SECONDS = 660
 interface Change {
   readonly namespace: string
   readonly name: string
+  /** Restricts the request to this object, so that it spares a newer virtual cluster of the same name. */
+  readonly uid?: string | undefined
   readonly paused: boolean
   readonly phase: Phase
   /** In seconds. */
   readonly timeout: number
 }
 
-export async function setOnePaused(host: Host, { namespace, name, paused, phase, timeout }: Change): Promise<void> {
+export async function setOnePaused(host: Host, change: Change): Promise<void> {
+  const { namespace, name, paused, phase, timeout } = change
   let result: VirtualCluster
   try {
     const before = await getVirtualCluster(host, namespace, name)
     const { uid } = before.metadata
+    if (uid !== (change.uid ?? uid)) throw new CliError(`virtual cluster "${name}" was replaced`, exitCodes.notFound)
     const wake = !paused && isAsleep(before) && { annotations: { [WAKE_ANNOTATION]: new Date().toISOString() } }
     const body = { metadata: { uid, ...wake }, spec: { paused: paused || null } }
     const { metadata } = await host.client.patch<VirtualCluster>(
@@ -41,12 +45,13 @@ export async function setOnePaused(host: Host, { namespace, name, paused, phase,
       seconds: timeout,
       subject: `virtual cluster "${name}"`,
       done(now) {
+        if (now === undefined) throw new CliError(`virtual cluster "${name}" was deleted`, exitCodes.notFound)
         // The status may still describe the previous generation.
-        if ((now?.status?.observedGeneration ?? 0) < metadata.generation!) return undefined
-        const ready = now!.status!.conditions?.find(({ type }) => type === 'Ready')
-        if (paused ? readStop(now!.status)?.drained === true : isServingPreviousSpec(now!)) return now
+        if ((now.status?.observedGeneration ?? 0) < metadata.generation!) return undefined
+        const ready = now.status!.conditions?.find(({ type }) => type === 'Ready')
+        if (paused ? readStop(now.status)?.drained === true : isServingPreviousSpec(now)) return now
         if (ready?.reason === 'Invalid') throw new CliError(`virtual cluster "${name}": ${ready.message}`)
-        return now!.status!.phase === phase ? now : undefined
+        return now.status!.phase === phase ? now : undefined
       },
     })
   } catch (error) {

@@ -207,7 +207,7 @@ suite('with a running up', () => {
     assert.equal(code, 1)
     assert.match(
       stderr,
-      /"prod" that Tenantry did not create\nThe file is unchanged\. Choose another name with --context\. To select the host/,
+      /"prod" that "tenantry connect" did not create\nThe file is unchanged\. Choose another name with --context\. To select the host/,
     )
     assert.equal(readFileSync(file, 'utf8'), text)
   })

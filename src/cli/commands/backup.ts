@@ -1,12 +1,10 @@
 import { rmSync } from 'node:fs'
-import { resources } from '../../client/resources.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { openOutput } from '../../operations/backup/output-file.ts'
 import { saveAll } from '../../operations/backup/save.ts'
 import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
-import { openHost, type OpenHost } from '../host.ts'
-import { resolveNamespace } from '../namespace.ts'
+import { resolveTarget, type Target } from '../target.ts'
 import { printMessage } from '../output.ts'
 import { runOnSignal } from '../signals.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
@@ -56,8 +54,10 @@ export const command: Command = {
       )
     const file = getOutputFile(input)
     const timeout = readSeconds(input, 'timeout') ?? 60
-    await using host = await openHost(input)
-    const objects = await selectClusters(host, input)
+    const scope = readString(input, 'namespace') ? 'namespace' : 'all'
+    await using target = await resolveTarget(input, { intent: 'read', selection: { scope } })
+    const { host } = target
+    const objects = await getClusters(target)
     const managerWarning = await checkManagerLease(host.client)
     if (managerWarning !== undefined) printMessage(managerWarning)
     await using output = await openOutput(file, {
@@ -97,20 +97,13 @@ function getOutputFile(input: Input): string | undefined {
   )
 }
 
-async function selectClusters(host: OpenHost, input: Input): Promise<readonly VirtualCluster[]> {
-  if (input.options['all'] !== true) {
-    const namespace = await resolveNamespace(host, input)
-    return Promise.all([...new Set(input.words)].map((name) => getVirtualCluster(host, namespace, name))).catch(
-      (error: unknown) => {
-        throw toCliError(error, 'cannot read the virtual cluster')
-      },
+async function getClusters({ clusters }: Target): Promise<readonly VirtualCluster[]> {
+  if (clusters.length === 0) throw new CliError('there are no virtual clusters', exitCodes.notFound)
+  try {
+    return await Promise.all(
+      clusters.map(async ({ host, namespace, name, listed }) => listed ?? getVirtualCluster(host, namespace, name)),
     )
+  } catch (error) {
+    throw toCliError(error, 'cannot read the virtual cluster')
   }
-  const namespace = readString(input, 'namespace')
-  const where = namespace === undefined ? {} : { namespace }
-  const { items } = await host.client.list<VirtualCluster>(resources.virtualclusters, where).catch((error: unknown) => {
-    throw toCliError(error, 'cannot list virtual clusters')
-  })
-  if (items.length === 0) throw new CliError('there are no virtual clusters', exitCodes.notFound)
-  return items
 }

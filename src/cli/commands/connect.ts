@@ -14,12 +14,13 @@ import { openPortForward } from '../../operations/connect/port-forward.ts'
 import { runInBackground } from '../background.ts'
 import { hostOptions, readInteger, readString, formatArguments, type Command, type Input } from '../command.ts'
 import { addContext, ContextTakenError, type ContextTarget } from '../../operations/connect/contexts.ts'
+import { checkContextOption, CONTEXT_HINT, describeReplaced } from '../connect/context-name.ts'
 import { limitedAccessOptions, readLimitedAccess } from '../connect/limited-access.ts'
 import { keepContext } from '../connect/port-forward.ts'
 import { probeEndpoint, readAdminConnections, resolveConnection, type Service } from '../../operations/connect/route.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
-import { openHost, type OpenHost } from '../host.ts'
-import { resolveNamespace } from '../namespace.ts'
+import type { OpenHost } from '../host.ts'
+import { resolveTarget, type TargetCluster } from '../target.ts'
 import { printMessage } from '../output.ts'
 import { logFile } from '../../operations/paths.ts'
 import { runProgram } from '../program.ts'
@@ -36,7 +37,7 @@ export const command: Command = {
       type: 'string',
       value: 'NAME',
       aliases: ['kube-config-context-name'],
-      description: 'name of the context',
+      description: 'name of the context to write; --host-context selects the host',
       default: 'tenantry-NAME',
     },
     'write-kubeconfig': {
@@ -77,18 +78,22 @@ export const command: Command = {
   ],
 
   async run(input) {
-    await using host = await openHost(input)
-    return await connect(host, input)
+    await checkContextOption(input)
+    // Limited access creates a ServiceAccount, and a new current context directs every later kubectl command.
+    const onlyReads =
+      input.options['print'] === true && input.rest.length === 0 && readLimitedAccess(input) === undefined
+    await using target = await resolveTarget(input, { intent: onlyReads ? 'read' : 'change' })
+    return await connect(target.clusters[0]!, input)
   },
 }
 
-/** Runs the command on a host that is already open. */
-export async function connect(host: OpenHost, input: Input): Promise<number> {
-  const name = input.words[0]!
+/** Runs the command for a virtual cluster that is already resolved. */
+export async function connect(resolved: TargetCluster, input: Input): Promise<number> {
+  const { host, namespace, name } = resolved
   const port = readInteger(input, 'local-port', 1, 65_535)
   const server = readServerOption(input)
   const access = readLimitedAccess(input)
-  const found = await readCluster(host, await resolveNamespace(host, input), name)
+  const found = await readCluster(host, namespace, name)
   const { cluster, own, backend } = found
   const { route, connection: admin } =
     server !== undefined || input.options['no-forward'] === true
@@ -96,7 +101,7 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
       : await resolveConnection(host.client, cluster, own, backend)
   if (route === 'unreachable') {
     // A manager that has just started may have moved the cluster to another port during the probe.
-    if ((await readAdminConnections(host, cluster)).own.server !== own.server) return connect(host, input)
+    if ((await readAdminConnections(host, cluster)).own.server !== own.server) return connect(resolved, input)
     printMessage(
       `virtual cluster "${name}" is unreachable at ${own.server}, and no pod on the host serves it; check that its manager runs and connect again, or give another address with --server`,
     )
@@ -120,12 +125,11 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
     process.stdout.write(formatKubeconfig(name, connection))
     return exitCodes.ok
   }
-  const { namespace, uid } = cluster.metadata
   const target: Target = {
     name,
     context: readString(input, 'context') ?? `tenantry-${name}`,
     file: readString(input, 'write-kubeconfig') ?? kubeconfigPaths()[0],
-    destination: { cluster: `${namespace!}/${name}`, uid: uid!, host: host.contextSource },
+    destination: { cluster: `${namespace}/${name}`, uid: cluster.metadata.uid!, host: host.contextSource },
   }
   try {
     if (typeof route === 'object')
@@ -139,14 +143,13 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
       })
     if (input.rest.length > 0) return await runWithKubeconfig(connection, target, input.rest)
     const { context, file, destination } = target
-    const before = (await addContext(file, context, formatKubeconfig(name, connection), destination))?.mark?.cluster
-    const other = before === undefined || before === destination.cluster ? '' : `; it previously belonged to ${before}`
-    printMessage(`context "${context}" added to ${file} and set as current${other}`)
+    const replaced = await describeReplaced(host, target)
+    await addContext(file, context, formatKubeconfig(name, connection), destination)
+    printMessage(`context "${context}" added to ${file} and set as current${replaced}`)
     return exitCodes.ok
   } catch (error) {
     if (!(error instanceof ContextTakenError)) throw error
-    const hint = 'The file is unchanged. Choose another name with --context. To select the host, use --host-context.'
-    throw new CliError(error.message, exitCodes.failed, hint)
+    throw new CliError(error.message, exitCodes.failed, CONTEXT_HINT)
   }
 }
 
@@ -178,18 +181,27 @@ async function connectThroughHost(
   { host, cluster, own, port, service, target }: Forwarding,
 ): Promise<number> {
   const { name, context, file, destination } = target
+  const replaced = input.rest.length > 0 ? '' : await describeReplaced(host, target)
   if (input.options['background'] === true && input.rest.length === 0) {
-    const words = formatArguments(command, { ...input, options: { ...input.options, background: undefined } })
+    const options = { ...input.options, namespace: cluster.metadata.namespace, background: undefined }
+    const words = formatArguments(command, { ...input, words: [name], options })
     await runInBackground(words, logFile(`connect-${context}`))
     printMessage(
-      `context "${context}" added to ${file} and set as current; stop the port-forward with "tenantry disconnect ${name}"`,
+      `context "${context}" added to ${file} and set as current${replaced}; stop the port-forward with "tenantry disconnect ${name}"`,
     )
     return exitCodes.ok
   }
   await using local = await openPortForward(host, service, own, port)
   if (input.rest.length > 0) return await runWithKubeconfig(local.connection, target, input.rest)
   const kubeconfig = formatKubeconfig(name, local.connection)
-  await keepContext(host, cluster, { file, context, kubeconfig, server: local.connection.server, destination })
+  await keepContext(host, cluster, {
+    file,
+    context,
+    kubeconfig,
+    server: local.connection.server,
+    destination,
+    replaced,
+  })
   return exitCodes.ok
 }
 

@@ -14,10 +14,9 @@ import { maySleep } from '../../manager/lifecycle/sleep-timing.ts'
 import { printRuleProblems } from '../../operations/rule-notes.ts'
 import { addInitFlags, initOption } from '../flags/init.ts'
 import { ttlOption } from '../flags/ttl.ts'
-import { openHost } from '../host.ts'
 import { acceptVersionOption, kubernetesVersionOption } from '../flags/kubernetes.ts'
 import { labelsOption } from '../flags/labels.ts'
-import { resolveNamespace } from '../namespace.ts'
+import { resolveTarget } from '../target.ts'
 import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
 import { print, printMessage } from '../output.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
@@ -171,8 +170,8 @@ export const command: Command = {
       return exitCodes.ok
     }
     const started = performance.now()
-    await using host = await openHost(input)
-    const namespace = await resolveNamespace(host, input)
+    await using target = await resolveTarget(input, { intent: 'change' })
+    const { host, namespace } = target
     const object = markOwnFields({ ...manifest, metadata: { ...manifest.metadata, namespace } })
     const isUpgrade = input.options['upgrade'] === true
     const options = { prunes: input.options['values'] !== undefined, dryRun: dryRun === 'server', seconds: timeout }
@@ -233,11 +232,7 @@ export const command: Command = {
     print(readString(input, 'output'), summarizeCluster(running), () => `${name}\n`)
     if (input.options['connect'] === true) {
       const { connect } = await import('./connect.ts')
-      return await connect(host, {
-        ...input,
-        words: [name],
-        options: { ...input.options, namespace, background: true },
-      })
+      return await connect({ host, namespace, name }, { ...input, options: { ...input.options, background: true } })
     }
     printMessage(`next: ${host.again(`connect ${name}`)} -- kubectl get namespaces`)
     return exitCodes.ok

@@ -3,15 +3,13 @@ import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { addAliases } from '../../syncer/explain/explanation.ts'
 import type { Kinds, SyncedKind } from '../../syncer/resources/registry.ts'
-import { parseClusterName } from '../cluster-names.ts'
 import { hostOptions, readString, type Command, type Input } from '../command.ts'
 import { openTenant } from '../../operations/connect/tenant.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { explainInCluster, getSyncedKinds } from '../../operations/explain/cluster.ts'
 import { formatExplanation } from '../explain/text.ts'
 import { selectPod, listKindNames, findWorkload } from '../../operations/explain/workload.ts'
-import { openHost, type OpenHost } from '../host.ts'
-import { listVirtualClusters, resolveNamespace } from '../namespace.ts'
+import { resolveTarget, type Target } from '../target.ts'
 import { print, printMessage } from '../output.ts'
 import { getVirtualCluster } from '../../operations/virtual-clusters.ts'
 
@@ -57,8 +55,17 @@ export const command: Command = {
     const [word, name] = parseObjectArgument(input)
     // --namespace refers to the virtual cluster here, not to the host.
     const hostInput = { ...input, options: { ...input.options, namespace: undefined } }
-    await using host = await openHost(hostInput)
-    const cluster = await resolveCluster(host, hostInput)
+    const given = readString(input, 'cluster')
+    const formatOption = (other: string): string => `--cluster ${other}/${given?.split('/').at(-1) ?? 'NAME'}`
+    await using target = await resolveTarget(hostInput, {
+      intent: 'read',
+      names: given === undefined ? [] : [given],
+      defaultsToCurrent: true,
+      selection: { scope: 'readable' },
+      formatOption,
+    })
+    const { host } = target
+    const cluster = await getOnlyCluster(target, formatOption)
     const kinds = getSyncedKinds(cluster)
     const workload = findWorkload(word)
     const synced = resolveKind(workload === undefined ? word : 'pod', kinds, cluster.spec.nodes === 'own')
@@ -121,21 +128,22 @@ function resolveKind(word: string, kinds: Kinds, own: boolean): SyncedKind {
   return kind
 }
 
-async function resolveCluster(host: OpenHost, input: Input): Promise<VirtualCluster> {
-  const given = readString(input, 'cluster') ?? host.cluster
-  try {
-    if (given !== undefined) {
-      const { name, namespace: named } = parseClusterName(given)
-      const formatOption = (other: string): string => `--cluster ${other}/${name}`
-      const namespace = named ?? (await resolveNamespace(host, input, formatOption))
-      return await getVirtualCluster(host, namespace, name, formatOption)
-    }
-    const items = await listVirtualClusters(host, input)
-    if (items.length === 1) return items[0]!
-    const names = items.map(({ metadata }) => `${metadata.namespace!}/${metadata.name!}`).join(', ')
+/** @throws CliError */
+async function getOnlyCluster(
+  { host, clusters }: Target,
+  formatOption: (other: string) => string,
+): Promise<VirtualCluster> {
+  if (clusters.length !== 1) {
+    const names = clusters.map(({ namespace, name }) => `${namespace}/${name}`).join(', ')
     const what =
-      items.length === 0 ? 'there is no virtual cluster on this host' : `there are several virtual clusters: ${names}`
+      clusters.length === 0
+        ? 'there is no virtual cluster on this host'
+        : `there are several virtual clusters: ${names}`
     throw new CliError(what, exitCodes.usage, 'Select one with --cluster.')
+  }
+  const { namespace, name, listed } = clusters[0]!
+  try {
+    return listed ?? (await getVirtualCluster(host, namespace, name, formatOption))
   } catch (error) {
     throw toCliError(error, 'cannot find the virtual cluster')
   }

@@ -4,8 +4,7 @@ import { hostOptions, outputOption, readString, type Command } from '../command.
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import { extendCluster, waitForExpiry } from '../../operations/expiry.ts'
 import { getVirtualCluster } from '../../operations/virtual-clusters.ts'
-import { openHost } from '../host.ts'
-import { resolveNamespace } from '../namespace.ts'
+import { resolveTarget } from '../target.ts'
 import { print, printMessage } from '../output.ts'
 
 export const command: Command = {
@@ -31,8 +30,8 @@ export const command: Command = {
     const durationMs = parseTtl(duration)
     if (durationMs === undefined)
       throw new CliError(`TIME is "${duration}", it must be a time such as 24h, 7d or 1h30m`, exitCodes.usage)
-    await using host = await openHost(input)
-    const namespace = await resolveNamespace(host, input)
+    await using target = await resolveTarget(input, { intent: 'change', names: [name] })
+    const { host, namespace } = target
     const fromNow = input.options['from-now'] === true
     printMessage(await extendCluster(host, { namespace, name }, { durationMs, fromNow }))
     const format = readString(input, 'output')

@@ -12,9 +12,8 @@ import { printAuditWarning } from '../../operations/audit-notes.ts'
 import { printRuleProblems } from '../../operations/rule-notes.ts'
 import { describeFork } from '../../operations/fork-notes.ts'
 import { acceptVersionOption } from '../flags/kubernetes.ts'
-import { openHost } from '../host.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
-import { resolveNamespace } from '../namespace.ts'
+import { resolveTarget } from '../target.ts'
 import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
 import { print, printMessage } from '../output.ts'
 import { getVirtualCluster, type Host } from '../../operations/virtual-clusters.ts'
@@ -57,8 +56,10 @@ export const command: Command = {
     const [sourceWord = '', name = ''] = input.words
     const seconds = readSeconds(input, 'timeout') ?? DEFAULT_TIMEOUT_SECONDS
     const started = performance.now()
-    await using host = await openHost(input)
-    const namespace = await resolveNamespace(host, input)
+    // A source in another namespace says nothing about the namespace of the fork.
+    const names = sourceWord.includes('/') ? [name] : [sourceWord, name]
+    await using target = await resolveTarget(input, { intent: 'change', names })
+    const { host, namespace } = target
     const source = await getSource(host, namespace, sourceWord)
     const object = buildFork(input, source, namespace)
     await createOnHost(host, object, seconds).catch((error: unknown) => {

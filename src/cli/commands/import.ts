@@ -16,7 +16,6 @@ import {
 import { readManifest } from '../cluster-manifest.ts'
 import { readSeconds, readString, readStrings, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
-import { openHost } from '../host.ts'
 import { countByResource, type ImportOptions, type Inventory, type Report } from '../../operations/import/contract.ts'
 import { createProgressDisplay, formatReport } from '../import-display.ts'
 import { checkImportable, predictDestination, type Destination } from '../../operations/import/destination.ts'
@@ -24,7 +23,7 @@ import { planImport } from '../../operations/import/plan.ts'
 import { listAssumedClasses, predictObstacles } from '../../operations/import/preflight.ts'
 import type { Host } from '../../operations/virtual-clusters.ts'
 import { openSource, readSource } from '../../operations/import/source.ts'
-import { resolveNamespace } from '../namespace.ts'
+import { resolveTarget } from '../target.ts'
 import { print, printMessage } from '../output.ts'
 import { PredictedFailureError } from '../../operations/prediction.ts'
 import { formatCount } from '../../operations/plural.ts'
@@ -113,8 +112,8 @@ export const command: Command = {
       return failed.length === 0 ? exitCodes.ok : exitCodes.failed
     }
 
-    await using host = await openHost(input)
-    const namespace = await resolveNamespace(host, input)
+    await using target = await resolveTarget(input, { intent: 'change' })
+    const { host, namespace } = target
     // The source is read first, so that an unreadable source leaves nothing on the host.
     const inventory = await readInventory(source, options)
     if (inventory.failed.length > 0) {
@@ -160,8 +159,9 @@ async function inspectHost(
   inventory: Inventory,
 ): Promise<Destination | undefined> {
   try {
-    await using host = await openHost(input)
-    const object = buildObject(manifest, await resolveNamespace(host, input), inventory)
+    await using target = await resolveTarget(input, { intent: 'change' })
+    const { host, namespace } = target
+    const object = buildObject(manifest, namespace, inventory)
     return await predictDestination(host.client, (await rehearseStart(host, object)) ?? object)
   } catch (error) {
     const { message, code } = toCliError(error)

@@ -9,8 +9,9 @@ import { age, summarizeCluster } from '../cluster-output.ts'
 import { hostOptions, outputOption, readString, type Command } from '../command.ts'
 import { exitCodes, toCliError } from '../../operations/errors.ts'
 import { formatTimeLeft, hasTtl } from '../../operations/expiry.ts'
-import { openHost } from '../host.ts'
-import { listVirtualClusters } from '../namespace.ts'
+import { readListSelection } from '../flags/selection.ts'
+import { formatListedNames } from '../listed-names.ts'
+import { resolveTarget } from '../target.ts'
 import { print, printMessage, formatTable } from '../output.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
 
@@ -38,11 +39,13 @@ export const command: Command = {
   examples: ['tenantry list', 'tenantry list --output wide', 'tenantry list --selector team=shop --output json'],
 
   async run(input) {
-    await using host = await openHost(input)
+    const selection = readListSelection(input)
+    await using target = await resolveTarget(input, { intent: 'read', selection })
+    const { host, clusters } = target
     const format = readString(input, 'output')
     try {
-      const items = await listVirtualClusters(host, input)
-      const selector = readString(input, 'selector')
+      const items = clusters.map(({ listed }) => listed!)
+      const selector = selection.labelSelector
       const tabular = format === undefined || format === 'table' || format === 'wide'
       if (items.length === 0 && tabular)
         printMessage(
@@ -50,9 +53,10 @@ export const command: Command = {
             ? `no virtual clusters; create one with "${host.again('create NAME')}"`
             : `no virtual clusters match the selector "${selector}"`,
         )
-      else if (format === 'name')
-        print(format, items, () => items.map(({ metadata }) => `${metadata.name!}\n`).join(''))
-      else {
+      else if (format === 'name') {
+        const names = await formatListedNames(host, clusters, selection)
+        print(format, names, () => names.map((name) => `${name}\n`).join(''))
+      } else {
         const wide = format === 'wide' ? await loadWideCells(host.client) : undefined
         print(format, items.map(summarizeCluster), () => formatClusterTable(items, wide))
       }

@@ -3,10 +3,9 @@ import { formatKubeconfig } from '../../client/kubeconfig.ts'
 import { DEFAULT_POD_CIDR, createJoinToken } from '../../operations/joining/token.ts'
 import { hostOptions, readSeconds, readString, type Command } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
-import { openHost } from '../host.ts'
 import { ADD_ONS } from '../../operations/joining/add-ons/install.ts'
 import { formatEndpoint } from '../../operations/joining/objects.ts'
-import { resolveNamespace } from '../namespace.ts'
+import { resolveTarget } from '../target.ts'
 import { getVirtualCluster } from '../../operations/virtual-clusters.ts'
 
 const names = ADD_ONS.map(({ name }) => name)
@@ -56,8 +55,9 @@ export const command: Command = {
     const name = input.words[0]!
     const ttl = readSeconds(input, 'ttl') ?? 86_400
     const requested = parseAddOns(readString(input, 'add-ons'))
-    await using host = await openHost(input)
-    const cluster = await getVirtualCluster(host, await resolveNamespace(host, input), name)
+    await using target = await resolveTarget(input, { intent: 'change' })
+    const { host, namespace } = target
+    const cluster = await getVirtualCluster(host, namespace, name)
     const { server, ca, bearer } = await createJoinToken(host, cluster, {
       ttlSeconds: ttl,
       addOns: requested,

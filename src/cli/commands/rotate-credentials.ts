@@ -2,9 +2,8 @@ import { rotateCredentials } from '../../operations/credentials.ts'
 import { runForEach } from '../batch.ts'
 import { hostOptions, readSeconds, type Command } from '../command.ts'
 import { exitCodes, toCliError } from '../../operations/errors.ts'
-import { openHost } from '../host.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
-import { resolveNamespace } from '../namespace.ts'
+import { resolveTarget } from '../target.ts'
 import { printMessage } from '../output.ts'
 
 export const command: Command = {
@@ -21,11 +20,10 @@ export const command: Command = {
 
   async run(input) {
     const seconds = readSeconds(input, 'timeout') ?? 60
-    await using host = await openHost(input)
-    const namespace = await resolveNamespace(host, input)
-    const managerWarning = await checkManagerLease(host.client)
+    await using target = await resolveTarget(input, { intent: 'change' })
+    const managerWarning = await checkManagerLease(target.host.client)
     if (managerWarning !== undefined) printMessage(managerWarning)
-    await runForEach(input.words, (name) =>
+    await runForEach(target, ({ host, namespace, name }) =>
       rotateCredentials(host, namespace, name, seconds).catch((error: unknown) => {
         throw toCliError(error, `cannot rotate the credentials of virtual cluster "${name}"`)
       }),

@@ -14,8 +14,7 @@ import { age, summarizeCluster } from '../cluster-output.ts'
 import { hostOptions, outputOption, readString, type Command } from '../command.ts'
 import { toCliError } from '../../operations/errors.ts'
 import { describeExpiry, hasTtl } from '../../operations/expiry.ts'
-import { openHost } from '../host.ts'
-import { resolveNamespace } from '../namespace.ts'
+import { resolveTarget } from '../target.ts'
 import { print, printMessage, formatTable } from '../output.ts'
 import { formatCount } from '../../operations/plural.ts'
 import { checkManagerLease, findLeaseExpiry } from '../../operations/manager-liveness.ts'
@@ -33,9 +32,10 @@ export const command: Command = {
 
   async run(input) {
     const name = input.words[0]!
-    await using host = await openHost(input)
+    await using target = await resolveTarget(input, { intent: 'read' })
+    const { host, namespace } = target
     try {
-      const object = await getVirtualCluster(host, await resolveNamespace(host, input), name)
+      const object = await getVirtualCluster(host, namespace, name)
       const onHost = await countHostObjects(
         host.client,
         object.metadata.annotations?.[STATE_ANNOTATION] ?? object.metadata.uid!,

@@ -1,8 +1,8 @@
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { hostOptions, outputOption, readString, type Command } from '../command.ts'
 import { exitCodes, toCliError } from '../../operations/errors.ts'
-import { openHost } from '../host.ts'
-import { listVirtualClusters, resolveNamespace } from '../namespace.ts'
+import { readListSelection } from '../flags/selection.ts'
+import { resolveTarget } from '../target.ts'
 import { print, printMessage, formatTable } from '../output.ts'
 import type { Used } from '../../ui/contract.ts'
 import { sumAmounts } from '../../ui/measures.ts'
@@ -31,12 +31,13 @@ export const command: Command = {
 
   async run(input) {
     const [name] = input.words
-    await using host = await openHost(input)
+    await using target = await resolveTarget(input, { intent: 'read', selection: readListSelection(input) })
+    const { host, namespace, clusters } = target
     const by = (readString(input, 'sort-by') ?? 'cpu') as Order
     const format = readString(input, 'output')
     try {
       if (name === undefined) {
-        const items = await listVirtualClusters(host, input)
+        const items = clusters.map(({ listed }) => listed!)
         const usage = await readUsage(host.client, items)
         const rows = sortRows(
           items.map((object) => sumClusterUsage(object, usage)),
@@ -45,7 +46,7 @@ export const command: Command = {
         print(format, rows, () => formatClustersTable(rows, usage))
         warnIfUnmeasured(usage)
       } else {
-        const cluster = await getVirtualCluster(host, await resolveNamespace(host, input), name)
+        const cluster = await getVirtualCluster(host, namespace, name)
         const usage = await readUsage(host.client, [cluster])
         const rows = sortRows(usage.pods, by)
         print(format, rows, () => formatPodsTable(rows, usage))

@@ -2,8 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { hostOptions, readInteger, type Command } from '../command.ts'
 import { openTenant } from '../../operations/connect/tenant.ts'
 import { exitCodes, toCliError } from '../../operations/errors.ts'
-import { openHost } from '../host.ts'
-import { resolveNamespace } from '../namespace.ts'
+import { resolveTarget } from '../target.ts'
 import { printMessage } from '../output.ts'
 import { waitForSignal } from '../signals.ts'
 
@@ -36,7 +35,8 @@ export const command: Command = {
     const port = readInteger(input, 'port', 1, 65_535) ?? 0
     const allowsChanges = input.options['allow-changes'] === true
     const ended = waitForSignal()
-    await using host = await openHost(input)
+    await using target = await resolveTarget(input, { intent: 'read' })
+    const { host, namespace } = target
     const [{ LiveState }, { DashboardServer }, { loadPageFiles }, { createChanges }, { createQueries }] =
       await Promise.all([
         import('../../ui/live.ts'),
@@ -45,7 +45,6 @@ export const command: Command = {
         import('../dashboard/changes.ts'),
         import('../dashboard/queries.ts'),
       ])
-    const namespace = await resolveNamespace(host, input)
     await using cleanup = new AsyncDisposableStack()
     printMessage('reading the host …')
     const live = await LiveState.start({

@@ -16,17 +16,19 @@ export interface ForwardedContext {
   readonly kubeconfig: string
   readonly server: string
   readonly destination: ContextTarget
+  /** Ends the message about the added context. */
+  readonly replaced: string
 }
 
 /** Keeps a context for the port-forward until this process is stopped or the virtual cluster is deleted. */
 export async function keepContext(
   host: OpenHost,
   cluster: VirtualCluster,
-  { file, context, kubeconfig, server, destination }: ForwardedContext,
+  { file, context, kubeconfig, server, destination, replaced }: ForwardedContext,
 ): Promise<void> {
   const ended = waitForSignal()
   const ready = (): void => {
-    printMessage(`context "${context}" added to ${file} and set as current until this command exits`)
+    printMessage(`context "${context}" added to ${file} and set as current until this command exits${replaced}`)
     announceReady('connected')
   }
   const held = { name: context, kubeconfig, server, destination }

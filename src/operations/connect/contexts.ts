@@ -111,6 +111,19 @@ export async function readOwnContext(file: string, name: string): Promise<Found 
   return existsSync(file) ? findOwnContext(readConfig(await readFile(file), file), name) : undefined
 }
 
+/**
+ * Whether the file has a context of this name that does not belong to a virtual cluster. `tenantry cluster` writes such
+ * contexts too. The output of `connect --print` has no mark, and is recognized by the CA of the virtual cluster `cluster`.
+ */
+export async function hasForeignContext(file: string, name: string, cluster: string): Promise<boolean> {
+  const config = existsSync(file) ? readConfig(await readFile(file), file) : {}
+  const fields = findFields(config.contexts, name, 'context')
+  if (fields === undefined) return false
+  const mark = readMark(fields)
+  if (mark !== undefined) return mark.cluster === undefined
+  return !isOurs(config, name) && readCaName(config, name) !== `${cluster}-ca`
+}
+
 /** Returns the name of the file's current context, and whether "tenantry connect" has added that context. */
 export async function readCurrentContext(file: string): Promise<{ name: string | undefined; isVirtual: boolean }> {
   const config = existsSync(file) ? readConfig(await readFile(file), file) : {}
