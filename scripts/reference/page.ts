@@ -72,7 +72,24 @@ async function buildCliPage(): Promise<string> {
 ${table(['Option', 'Meaning', 'Default'], options(shared))}
 Without \`-n\`, commands use the host namespace \`tenantry\`. If you have no access there and your kubeconfig context has a
 namespace, they use that one and say so. \`list\` and \`top\` show all namespaces that you may list.
-A virtual cluster can also be written as \`NAMESPACE/NAME\`, which is the same as \`-n NAMESPACE NAME\`.
+A virtual cluster can also be written as \`NAMESPACE/NAME\`, which is the same as \`-n NAMESPACE NAME\`. One command can name clusters of several namespaces.
+
+## Ambiguous names
+
+The context's namespace is that of the host's context, and also that of the virtual cluster if \`tenantry connect\` wrote the current context.
+If it differs from \`tenantry\`, a command that changes something exits with code 2 and changes nothing in these cases:
+
+| Without \`-n\` | Rejected if |
+|---|---|
+| \`NAME\` | Both namespaces have a virtual cluster of this name. |
+| \`-l SELECTOR\` | Both namespaces have a match. |
+| \`delete --all\` | \`tenantry\` has a virtual cluster. |
+
+A context's namespace that you may not read counts as having a match. The namespace \`default\`, and that of a pod that runs the command, count only if you can see a match there.
+\`connect\` counts as a change, except for a plain \`--print\`. In \`delete shop/a b\`, the name \`b\` is looked up in \`tenantry\`, and is rejected if \`shop\` has it too.
+
+\`list -o name\` prints \`NAMESPACE/NAME\` wherever the bare name would not lead to the listed cluster. With \`-n\`, a name stays bare unless it
+would lead to another cluster without that option, so give the next command the same \`-n\`.
 
 ## Commands
 

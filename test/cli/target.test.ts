@@ -238,7 +238,7 @@ test('delete -A continues after a failure, and names its namespace', async () =>
   assert.deepEqual(await listClusters(({ metadata }) => metadata.name === 'old'), ['dev/old'])
   await succeed('create dev/old --upgrade --no-wait --set deletionProtection=false')
   await succeed('delete dev/old --ignore-not-found')
-  await eventually('only the selected clusters are gone', async () => `${await listClusters()}` === `${CLUSTERS}`)
+  await eventually('only the selected clusters are gone', async () => (await listClusters()).join() === CLUSTERS.join())
 })
 
 const STAGING = formatKubeconfig('staging', { server: 'https://staging.invalid', token: 't' })
