@@ -12,7 +12,7 @@ import {
   type Orphan,
   type OrphansResponse,
 } from '../manager/api/orphans.ts'
-import { STATE_ANNOTATION, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import { RESERVED_STATE, SAVED_STATE_ANNOTATION, STATE_ANNOTATION, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { getHolder, MANAGER_LEASE_NAME, type Lease } from '../manager/leader-election/elector.ts'
 import { CliError, exitCodes } from './errors.ts'
 import type { Host } from './virtual-clusters.ts'
@@ -27,7 +27,8 @@ const POLL_MS = 100
 
 /** Whether the VirtualCluster continues with the data of an earlier one. */
 export const hasAdoptedState = ({ metadata }: VirtualCluster): boolean =>
-  (metadata.annotations?.[STATE_ANNOTATION] ?? metadata.uid) !== metadata.uid
+  (metadata.annotations?.[STATE_ANNOTATION] ?? metadata.uid) !== metadata.uid &&
+  metadata.annotations?.[SAVED_STATE_ANNOTATION] !== RESERVED_STATE
 
 /** Returns the namespace of the Lease of the one running manager. @throws CliError */
 export async function findManagerNamespace({ client }: Pick<Host, 'client'>, given?: string): Promise<string> {

@@ -12,6 +12,7 @@ import {
   listCachedObjects,
   listClusters,
   readNewestRevision,
+  readOwners,
 } from './host/inventory.ts'
 import type { HostShards } from './host/shards.ts'
 import { hasOwnRules, type RulesOwner } from './lifecycle/host-context.ts'
@@ -164,6 +165,11 @@ export class Syncer {
   /** Like {@link newestOnHost}, also for a cluster of another replica. */
   readNewestOnHost(uid: string): Promise<number> {
     return readNewestRevision(this.#engine.host, uid)
+  }
+
+  /** See {@link readOwners}. */
+  readOwnersOnHost(uid: string): Promise<string[]> {
+    return readOwners(this.#engine.host, uid)
   }
 
   /** Deletes everything of a cluster from the host and waits until it is gone. The cluster must have been removed. */

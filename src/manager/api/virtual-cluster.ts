@@ -274,6 +274,13 @@ export const FINALIZER = 'tenantry.dev/virtual-cluster'
 export const STATE_ANNOTATION = 'tenantry.dev/state'
 
 /**
+ * A restore that recreates a cluster writes the state id of the backup. The manager replaces it with RESERVED_STATE if it grants
+ * the id, and removes the annotation if it does not, or once the cluster has data.
+ */
+export const SAVED_STATE_ANNOTATION = 'tenantry.dev/saved-state'
+export const RESERVED_STATE = 'reserved'
+
+/**
  * `discard` continues with the data that is present after a loss, and deletes all other synced objects from the host. The
  * manager removes the annotation once it is applied, or at once if the status reports no such incident.
  */

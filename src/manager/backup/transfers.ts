@@ -161,7 +161,9 @@ export class Transfers {
   async #finishRestore(id: StateId, upload: PendingRestore): Promise<void> {
     // A later upload has replaced this one, and is restored next.
     if (this.#pendingRestores.get(id) !== upload) return
-    await this.#options.getStates().replaceDataId(id, chooseRestoredDataId(id, await readHeader(upload.file)))
+    const states = this.#options.getStates()
+    const ofRecreated = states.isRecreated(id) ? states.getDataId(id) : undefined
+    await states.replaceDataId(id, chooseRestoredDataId(id, await readHeader(upload.file), ofRecreated))
     await this.forget(id)
   }
 

@@ -13,6 +13,7 @@ import type { ClusterRuntime } from '../runtime/cluster-runtime.ts'
 import type { ReconcileContext, Subject } from '../runtime/context.ts'
 import { describeMissingRevision, describeStoredState, findMissingRevision } from '../state/outdated.ts'
 import { addRecoveryAdvice, explainLost, explainOrphaned } from '../state/recovery.ts'
+import { awaitsSavedState } from '../state/saved-ids.ts'
 
 /** Returns what the object and the runtime show by themselves, which is enough for a foreign or a deleted cluster. */
 export function observeRecords(
@@ -151,7 +152,7 @@ async function findIncident(context: ReconcileContext, { object, state }: Subjec
   }
   // A backup request replaces the annotation, and a failed attempt removes it. Neither is a decision to start empty.
   const wasWaiting = state.state === 'new' && readIncident(object.status) === 'Restoring'
-  if (wasWaiting || (state.state !== 'kept' && transfers.isRestoreRequested(object))) {
+  if (wasWaiting || awaitsSavedState(object, state) || (state.state !== 'kept' && transfers.isRestoreRequested(object))) {
     const message = `the virtual cluster is waiting for a backup to be uploaded. If the upload failed, run the restore again, or ${discard} to start without the backup.`
     return { reason: 'Restoring', message }
   }

@@ -18,6 +18,7 @@ import { attributeSteps, type Subject } from '../runtime/context.ts'
 import { OwnershipLostError } from '../runtime/status-writer.ts'
 import { describeAdoption, isLost } from '../state/recovery.ts'
 import { keyOf, type Tombstone } from '../state/registry.ts'
+import { answerSavedId } from '../state/saved-ids.ts'
 import {
   assignDefaultClass,
   chooseClass,
@@ -32,6 +33,7 @@ import { chooseSettings, type SettingsChoice } from './desired.ts'
 import { adoptInitSecrets } from './init-secrets.ts'
 import { observeRecords } from './observe.ts'
 import { describeDesired, Pass, UNREAD } from './pass.ts'
+import { reserveSavedId } from './saved-state.ts'
 
 /** `requeue-after-lease`: the VirtualCluster is not this manager's, and ownership may change once a Lease has expired. */
 export type ReconcileResult = 'done' | 'requeue-after-lease'
@@ -54,7 +56,7 @@ export class Reconciler {
   async reconcile(cached: VirtualCluster, signal: AbortSignal, onPurge?: () => void): Promise<ReconcileResult> {
     const context = this.#context
     const { runtimes, ownership, states } = context
-    const object = await this.#readCurrent(cached)
+    let object = await this.#readCurrent(cached)
     const { deletionTimestamp, finalizers } = object.metadata
     if (deletionTimestamp !== undefined && !finalizers?.includes(FINALIZER)) return 'done'
     const known = runtimes.findByKey(keyOf(object))
@@ -70,6 +72,7 @@ export class Reconciler {
     if (first.state === 'Leaving') await release(context, known!)
     if (first.state === 'Leaving' || first.state === 'Foreign') return 'requeue-after-lease'
 
+    object = await reserveSavedId(context, object)
     const state = states.identify(object)
     const runtime = await runtimes.acquire(context, object, state.id)
     const pass = new Pass(context, { object, owner: runtime.owner, state, runtime, wantedClass: undefined }, signal)
@@ -156,7 +159,8 @@ export class Reconciler {
     // A cluster with a lost state is not claimed: the manager that has the state may return.
     const takes = !isLost(bound, state) || bound.metadata.annotations?.[LOST_STATE_ANNOTATION] !== undefined
     const adoption = describeAdoption(bound, state)
-    const object = await context.statusWriter.ensureMetadata(bound, state.id, takes)
+    const answer = answerSavedId(bound, state, context.states.getReservedId(bound))
+    const object = await context.statusWriter.ensureMetadata(bound, state.id, takes, answer)
     if (adoption !== undefined) context.event(object, 'Warning', 'StateAdopted', adoption)
     context.transfers.enforceQuarantine(state.id, getQuarantineLevel(object.status?.quarantine))
     await context.transfers.acceptRequest(object, state, () => findRestoreTarget(context, object, state.id))

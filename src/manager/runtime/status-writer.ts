@@ -56,18 +56,24 @@ export class StatusWriter {
 
   /**
    * Adds the finalizer and the state id and, if `take` is set, claims the VirtualCluster for this manager.
+   * @param changes of other annotations, which must be written together with the id
    * @throws OwnershipLostError, or a Conflict if another writer was faster
    */
-  async ensureMetadata(object: VirtualCluster, id: StateId, take: boolean): Promise<VirtualCluster> {
+  async ensureMetadata(
+    object: VirtualCluster,
+    id: StateId | undefined,
+    take: boolean,
+    changes: Readonly<Record<string, string | null>> = {},
+  ): Promise<VirtualCluster> {
     const { ownership } = this.#options
     const { finalizers = [], annotations, resourceVersion, deletionTimestamp } = object.metadata
     const before = annotations?.[MANAGER_ANNOTATION]
     const taken = !take || before === ownership.identity
     const marked = finalizers.includes(FINALIZER)
-    if (marked && annotations?.[STATE_ANNOTATION] === id && taken) return object
+    if (marked && annotations?.[STATE_ANNOTATION] === id && taken && Object.keys(changes).length === 0) return object
     const written = await this.#patch(object, {
       resourceVersion,
-      annotations: { [STATE_ANNOTATION]: id, ...(!taken && { [MANAGER_ANNOTATION]: ownership.identity }) },
+      annotations: { ...changes, ...(id && { [STATE_ANNOTATION]: id }), ...(!taken && { [MANAGER_ANNOTATION]: ownership.identity }) },
       ...(!marked && deletionTimestamp === undefined && { finalizers: [...finalizers, FINALIZER] }),
     })
     if (taken || before === undefined || !(await ownership.hasReturned(before))) return written

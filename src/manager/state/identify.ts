@@ -1,6 +1,6 @@
 /**
  * Determines which state belongs to a virtual cluster. A state's id is the uid of the VirtualCluster that it was
- * created for. The id is recorded in three places, which are compared here: the manager's store, the VirtualCluster's
+ * first created for. The id is recorded in three places, which are compared here: the manager's store, the VirtualCluster's
  * annotation, and host objects. Its absence from one place never justifies a deletion in another.
  */
 import { toStateId, type ObjectUid, type StateId } from '../api/ids.ts'
@@ -10,6 +10,8 @@ export interface Evidence {
   readonly uid: ObjectUid
   /** The id in the VirtualCluster's annotation. */
   readonly named: StateId | undefined
+  /** The id of a backup for which the cluster waits: see saved-ids.ts. */
+  readonly reserved?: StateId | undefined
   /** The id that the manager's store records for the VirtualCluster's namespace and name. */
   readonly recorded: StateId | undefined
   /** The ids on host objects that name this virtual cluster as their owner. */
@@ -44,6 +46,7 @@ export function identify(evidence: Evidence): IdentifiedState {
   const other = here !== undefined && { instead: here }
   if (named !== undefined) {
     if (kept(named)) return { id: named, state: 'kept' }
+    if (named === evidence.reserved && !ran) return { id: named, state: 'new', ...other }
     // The creation was interrupted before anything was stored.
     if (named === uid && !ran && onHost.length === 0) return { id: uid, state: 'new', ...other }
     return { id: named, state: 'lost', ...other }

@@ -18,7 +18,7 @@ import {
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import { MANAGER_LEASE_NAME } from '../leader-election/elector.ts'
 import { getKeyspaceId } from './keyspaces.ts'
-import type { StateRegistry, Tombstone } from './registry.ts'
+import { NO_CLUSTER, type StateRegistry, type Tombstone } from './registry.ts'
 
 export interface OrphanRequestOptions {
   readonly host: Client
@@ -37,8 +37,6 @@ type Result = Omit<OrphansResponse, 'request'>
 
 /** An object has room for 256 KiB of annotations. */
 const PAGE_SIZE = 200
-/** Stands for the `namespace/name` of a list request, and of a state without a record. */
-const NO_CLUSTER = '/'
 
 /** Returns a function that stops serving. Each renewal of the Lease repeats a request that no replica has responded to. */
 export function serveOrphanRequests(options: OrphanRequestOptions): () => void {

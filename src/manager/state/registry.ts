@@ -7,12 +7,13 @@
  */
 import type { Informer } from '../../client/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { getUid, toStateId, type StateId } from '../api/ids.ts'
+import { getUid, toStateId, type ObjectUid, type StateId } from '../api/ids.ts'
 import { identify, type IdentifiedState } from './identify.ts'
 import { followInBatches, type RegistryEntries } from './registry-entries.ts'
-import { STATE_ANNOTATION, type VirtualCluster, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import { SAVED_STATE_ANNOTATION, STATE_ANNOTATION, type VirtualCluster, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { createDataId } from './data-ids.ts'
+import { explainTakenId, type Reservation } from './saved-ids.ts'
 
 /** The properties of a virtual cluster that are fixed at its creation. */
 export interface StateRecord {
@@ -29,6 +30,9 @@ interface DisplacedRecord extends StateRecord {
   readonly of: string
 }
 
+/** Stands for the `namespace/name` of a state without a record. */
+export const NO_CLUSTER = '/'
+
 export interface Tombstone {
   readonly id: StateId
   /** The `namespace/name` of the deleted VirtualCluster. */
@@ -39,12 +43,15 @@ export interface Tombstone {
 export const REGISTRY_KEYSPACE = 'manager'
 const RECORD_PREFIX = 'tenantry.internal/states/'
 const TOMBSTONE_PREFIX = 'tenantry.internal/tombstones//'
+/** By state id: `{"of": "namespace/name"}`. Earlier releases recorded no owner. */
 const DELETED_PREFIX = 'tenantry.internal/deleted//'
 /** By state id: the record of a state whose name another state has taken, with that name. */
 const DISPLACED_PREFIX = 'tenantry.internal/displaced//'
 /** By state id: the data id, if it has ever differed. */
 const DATA_ID_PREFIX = 'tenantry.internal/data-ids//'
-const PREFIXES = [RECORD_PREFIX, TOMBSTONE_PREFIX, DELETED_PREFIX, DISPLACED_PREFIX, DATA_ID_PREFIX]
+/** By state id: see saved-ids.ts. */
+const RESERVED_PREFIX = 'tenantry.internal/reserved//'
+const PREFIXES = [RECORD_PREFIX, TOMBSTONE_PREFIX, DELETED_PREFIX, DISPLACED_PREFIX, DATA_ID_PREFIX, RESERVED_PREFIX]
 /** Ids of deleted states are remembered, so that a VirtualCluster applied from an old manifest gets a new state. */
 const MAX_DELETED = 1000
 
@@ -77,6 +84,8 @@ export class StateRegistry {
   readonly #owners = new Map<StateId, string>()
   readonly #displaced = new Map<StateId, DisplacedRecord>()
   readonly #dataIds = new Map<StateId, string>()
+  readonly #reservations = new Map<StateId, Reservation>()
+  readonly #reservedIds = new Map<ObjectUid, StateId>()
   readonly #tombstones = new Map<StateId, Tombstone>()
   /** Oldest first. */
   readonly #deleted = new Set<StateId>()
@@ -142,7 +151,24 @@ export class StateRegistry {
       const id = toStateId(key.slice(DELETED_PREFIX.length))
       if (value === undefined) this.#deleted.delete(id)
       else this.#markDeleted(id)
+    } else if (key.startsWith(RESERVED_PREFIX)) {
+      const reservation = value === undefined ? undefined : (parseJson(value) as Reservation)
+      this.#applyReservation(toStateId(key.slice(RESERVED_PREFIX.length)), reservation)
     }
+  }
+
+  #applyReservation(id: StateId, reservation: Reservation | undefined): void {
+    const before = this.#reservations.get(id)
+    if (before !== undefined) this.#reservedIds.delete(before.uid)
+    if (reservation === undefined) {
+      this.#reservations.delete(id)
+      if (before !== undefined && this.#records.get(before.of)?.id !== id) this.#owners.delete(id)
+      return
+    }
+    this.#reservations.set(id, reservation)
+    this.#reservedIds.set(reservation.uid, id)
+    this.#owners.set(id, reservation.of)
+    this.#leftovers.delete(id)
   }
 
   #markDeleted(id: StateId): void {
@@ -156,14 +182,17 @@ export class StateRegistry {
   /** Finds the state of a virtual cluster and reserves it, so that no other cluster gets it. */
   identify(object: VirtualCluster): IdentifiedState {
     const of = keyOf(object)
+    const { annotations } = object.metadata
+    const reserved = annotations?.[SAVED_STATE_ANNOTATION] === undefined ? undefined : this.getReservedId(object)
     const identified = identify({
       uid: getUid(object),
-      named: object.metadata.annotations?.[STATE_ANNOTATION] as StateId | undefined,
+      named: (annotations?.[STATE_ANNOTATION] as StateId | undefined) ?? reserved,
+      reserved,
       recorded: this.#records.get(of)?.id,
       onHost: this.#onHost.get(of) ?? [],
       ran: (object.status?.endpoint ?? object.status?.state ?? object.status?.fork) !== undefined,
       isRecordObsolete: this.#isRecordObsolete(object),
-      kept: (id) => (this.#stored.has(id) || this.#options.arrived(id)) && !this.#tombstones.has(id),
+      kept: (id) => this.#hasData(id) && !this.#tombstones.has(id),
       deleted: (id) => this.#deleted.has(id),
       ownerOf: (id) => {
         const owner = this.#owners.get(id) ?? this.#options.virtualClusters.byIndex('uid', id).map(keyOf)[0]
@@ -172,6 +201,61 @@ export class StateRegistry {
     })
     this.#owners.set(identified.id, of)
     return identified
+  }
+
+  #hasData(id: StateId): boolean {
+    return this.#stored.has(id) || this.#options.arrived(id)
+  }
+
+  /** Returns the saved id that a VirtualCluster has been granted. */
+  getReservedId(object: VirtualCluster): StateId | undefined {
+    return this.#reservedIds.get(getUid(object))
+  }
+
+  /** Whether the state has the id of a backup, which an earlier cluster had. */
+  isRecreated(id: StateId): boolean {
+    return this.#reservations.has(id)
+  }
+
+  /**
+   * Durably grants a saved id to a new virtual cluster, or returns why it cannot. No other replica grants it meanwhile.
+   * @param onHost the owners that the host objects with the id name
+   * @throws Error while the deletion of the cluster's earlier state is unfinished
+   */
+  async reserve(object: VirtualCluster, id: StateId, onHost: readonly string[]): Promise<string | undefined> {
+    const { entries, virtualClusters, listStoredIds } = this.#options
+    const of = keyOf(object)
+    if (this.#tombstones.get(id)?.of === of) throw new Error(`the deletion of the earlier state ${id} is not finished`)
+    const isStored = (await listStoredIds()).includes(id)
+    let cause: string | undefined
+    await entries.update((read) => {
+      const parse = (text = '{}'): Partial<Reservation> => parseJson(text) as Partial<Reservation>
+      const earlier = parse(read(RESERVED_PREFIX + id))
+      const deleted = read(DELETED_PREFIX + id) ?? earlier.deleted
+      const namesakes = virtualClusters.byIndex('uid', id).map(keyOf)
+      cause = explainTakenId(of, {
+        hasData: isStored || this.#hasData(id) || read(TOMBSTONE_PREFIX + id) !== undefined,
+        owners: [this.getOwner(id), earlier.of, parse(deleted).of, ...namesakes, ...onHost],
+      })
+      if (cause !== undefined) return []
+      return [
+        [DELETED_PREFIX + id, undefined],
+        [RESERVED_PREFIX + id, JSON.stringify({ of, uid: getUid(object), deleted } satisfies Reservation)],
+        [DATA_ID_PREFIX + id, createDataId(id)],
+      ]
+    })
+    return cause
+  }
+
+  /** Frees the saved id of a cluster that is deleted before it has had data. */
+  async cancelReservation(object: VirtualCluster): Promise<void> {
+    const id = this.getReservedId(object)
+    if (id === undefined || this.#hasData(id)) return
+    await this.#options.entries.write([
+      [RESERVED_PREFIX + id, undefined],
+      [DATA_ID_PREFIX + id, undefined],
+      [DELETED_PREFIX + id, this.#reservations.get(id)!.deleted],
+    ])
   }
 
   /** A lost VirtualCluster leaves host objects, unless the host was lost too. A fork asks for other data on any host. */
@@ -278,14 +362,16 @@ export class StateRegistry {
 
   /** Records that a state has been deleted completely. */
   async removeTombstone(id: StateId): Promise<void> {
-    if (!this.#tombstones.has(id)) return
+    const of = this.#tombstones.get(id)?.of
+    if (of === undefined) return
     const forgotten = this.#deleted.size < MAX_DELETED ? undefined : this.#deleted.values().next().value
     if (forgotten !== undefined) this.#deleted.delete(forgotten)
     await this.#options.entries.write([
       [TOMBSTONE_PREFIX + id, undefined],
       [DISPLACED_PREFIX + id, undefined],
       [DATA_ID_PREFIX + id, undefined],
-      [DELETED_PREFIX + id, '{}'],
+      [RESERVED_PREFIX + id, undefined],
+      [DELETED_PREFIX + id, JSON.stringify(of === NO_CLUSTER ? {} : { of })],
       ...(forgotten === undefined ? [] : [[DELETED_PREFIX + forgotten, undefined] as const]),
     ])
   }

@@ -3,9 +3,9 @@ import { resources } from '../../client/resources.ts'
 import type { BackupHeader } from '../../cluster/backup/format.ts'
 import { digestJson } from '../../machinery/json-digest.ts'
 import { isReason } from '../../machinery/status.ts'
-import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.ts'
+import { markOwnFields, OWN_FIELDS_ANNOTATION, selectOwnSpec } from '../../manager/api/effective-spec.ts'
 import { listFields, selectFields } from '../../manager/api/fields.ts'
-import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { SAVED_STATE_ANNOTATION, TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { diffObjects, type Difference } from '../../syncer/explain/differences.ts'
 import { CliError, exitCodes, isUnserved } from '../errors.ts'
 import { recreateOnHost } from '../new-cluster.ts'
@@ -187,7 +187,13 @@ function buildVirtualCluster({
   own,
   changeSpec = (saved) => saved,
 }: RestoreRequest): VirtualCluster {
-  const { labels, annotations } = head.virtualCluster
+  const { labels } = head.virtualCluster
+  // The manager saves no other annotation of its own. In an edited file, one could name or discard a state.
+  const annotations = Object.fromEntries(
+    Object.entries(head.virtualCluster.annotations ?? {}).filter(
+      ([key]) => key === OWN_FIELDS_ANNOTATION || !key.startsWith('tenantry.dev/'),
+    ),
+  )
   const source = { metadata: { annotations }, spec: head.virtualCluster.spec } as VirtualCluster
   // The backup replaces the source of a fork.
   const { from: _from, ...fields } = selectOwnSpec(source)
@@ -200,7 +206,7 @@ function buildVirtualCluster({
       namespace,
       ...(!copy && labels && { labels }),
       annotations: {
-        ...(!copy && annotations),
+        ...(!copy && { ...annotations, [SAVED_STATE_ANNOTATION]: head.state.id }),
         ...own.annotations,
         [SPEC_HASH_ANNOTATION]: digestJson(spec),
       },

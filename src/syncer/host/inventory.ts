@@ -58,6 +58,15 @@ export async function readNewestRevision(host: Host, uid: string): Promise<numbe
   return getNewestRevision((await Promise.all(lists)).flat())
 }
 
+/** Returns each `namespace/name` that a host object with this state id gives as its virtual cluster. */
+export async function readOwners(host: Host, uid: string): Promise<string[]> {
+  const lists =
+    host.shards === undefined
+      ? host.allKinds.map((kind): KubeObject[] => host.listByTenant(kind, uid))
+      : await Promise.all(host.watchedKinds.map((kind) => host.listLive(host.resource(kind, uid), uid)))
+  return [...new Set(lists.flat().flatMap(({ metadata }) => metadata.annotations?.[annotations.cluster] ?? []))]
+}
+
 function getNewestRevision(objects: readonly KubeObject[]): number {
   let newest = 0
   for (const { metadata } of objects) {

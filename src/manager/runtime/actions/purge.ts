@@ -1,7 +1,9 @@
 /** The state Deleting: removes a cluster's host objects and its data, then its finalizer. */
 import { pause } from '../../../client/clock.ts'
 import { computeBackoffMs } from '../../../machinery/backoff.ts'
+import type { StateId } from '../../api/ids.ts'
 import type { Tombstone } from '../../state/registry.ts'
+import { awaitsSavedState } from '../../state/saved-ids.ts'
 import { settle, type ReconcileContext, type Reconciliation } from '../context.ts'
 import { deleteKubeconfig } from '../kubeconfigs/secret.ts'
 import { listNames } from './drain.ts'
@@ -20,9 +22,15 @@ export async function purge(context: ReconcileContext, current: Reconciliation):
   // After a restart, nothing may be watching the kinds that only this cluster has on the host.
   const { rules, withdrawnRules } = object.status ?? {}
   await context.syncer.watchFor({ uid: id, ...owner, ...(rules && { rules }), withdrawnRules })
-  const ended = new AbortController()
-  const deletion = deleteState(context, { id, of: key }, signal).finally(() => ended.abort())
-  await settle(deletion, reportPods(context, current, ended.signal))
+  if (awaitsSavedState(object, current.state) && !context.states.hasTombstone(id)) {
+    // The host objects of a restore that has failed are those that the next attempt needs.
+    await dropData(context, id)
+  } else {
+    const ended = new AbortController()
+    const deletion = deleteState(context, { id, of: key }, signal).finally(() => ended.abort())
+    await settle(deletion, reportPods(context, current, ended.signal))
+  }
+  await context.states.cancelReservation(object)
   await deleteForkSnapshots(context, object, id)
   await purgeTraffic(context, key)
   await context.services.remove(owner)
@@ -52,15 +60,20 @@ async function reportPods(
 
 /** Deletes a state and its synced host objects. The tombstone lets a restarted manager finish an interrupted deletion. */
 export async function deleteState(context: ReconcileContext, tombstone: Tombstone, signal: AbortSignal): Promise<void> {
-  const { states, syncer, runtimes, storage, transfers, specs } = context
+  const { states, syncer } = context
   const { id } = tombstone
   await states.addTombstone(tombstone)
   syncer.unfence(id)
   await syncer.purge(id, signal)
   // The pods may need their API server and DNS while they terminate.
+  await dropData(context, id)
+  await states.removeTombstone(id)
+}
+
+async function dropData(context: ReconcileContext, id: StateId): Promise<void> {
+  const { runtimes, storage, transfers, specs } = context
   await runtimes.findById(id)?.stop()
   await deleteControlPlanePods(context, id)
   await storage.drop(id)
   await Promise.all([transfers.forget(id), specs.write(id, undefined)])
-  await states.removeTombstone(id)
 }
