@@ -100,6 +100,8 @@ export interface RestoreOptions extends BackupLocation {
   readonly newVolumes?: boolean
   /** Deletes the data of claims and snapshots that the backup lacks, unless their policy is `Retain`. @default it is retained */
   readonly deleteNewerVolumes?: boolean
+  /** Accepts isolation settings or host rules that are weaker than those in the backup. @default false */
+  readonly allowWeakerIsolation?: boolean
   /** Allows this Kubernetes version, such as `v1.34`, to get the data of a newer one. @default a downgrade is rejected */
   readonly acceptVersion?: string
   /** The file with the private key of age for an encrypted backup. */

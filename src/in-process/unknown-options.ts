@@ -58,6 +58,7 @@ export const RESTORE_OPTIONS = defineOptions<RestoreOptions, 'host'>({
   namespace: {},
   newVolumes: {},
   deleteNewerVolumes: {},
+  allowWeakerIsolation: {},
   acceptVersion: {},
   identity: {},
 })

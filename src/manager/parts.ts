@@ -160,6 +160,8 @@ export class ManagerParts {
     this.transfers = new Transfers({
       host: this.host,
       dir: options.incoming,
+      defaults: { isolation: options.isolation, rules: this.syncer.rules },
+      findClass: (name) => this.classes.informer?.get('', name),
       getStates: () => this.states!,
       explainOutdated: (object, id) => explainOutdated({ ...options, syncer: this.syncer }, object, id),
       trials: this.trials,

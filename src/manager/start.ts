@@ -3,6 +3,8 @@ import { waitForPoll } from '../client/batches.ts'
 import { createEventRecorder } from '../client/events.ts'
 import { retryTransient } from '../client/retry.ts'
 import { listClusters } from '../syncer/host/inventory.ts'
+import { getNonDefaultRules } from '../syncer/policy/host-rules.ts'
+import { omitIfLarge } from './api/capabilities.ts'
 import { startAuditLogCleanup } from './controller/audit-logs.ts'
 import { HostHistory } from './controller/expiry/host-history.ts'
 import { UptimeCounter } from './controller/expiry/uptime.ts'
@@ -62,6 +64,7 @@ export async function startManager(parts: ManagerParts): Promise<void> {
     sandbox: sandbox !== undefined,
     nodeServices: gate !== undefined,
     namespaces: host.namespaces,
+    defaults: omitIfLarge({ isolation: parts.options.isolation, rules: getNonDefaultRules(parts.syncer.rules) }),
   }
   const candidate = { namespace, data, version, capabilities, ...(place !== undefined && { place }) }
   await step(coordinator.join(candidate, signal))

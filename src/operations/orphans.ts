@@ -12,7 +12,12 @@ import {
   type Orphan,
   type OrphansResponse,
 } from '../manager/api/orphans.ts'
-import { RESERVED_STATE, SAVED_STATE_ANNOTATION, STATE_ANNOTATION, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
+import {
+  RESERVED_STATE,
+  SAVED_STATE_ANNOTATION,
+  STATE_ANNOTATION,
+  type VirtualCluster,
+} from '../manager/api/virtual-cluster.ts'
 import { getHolder, MANAGER_LEASE_NAME, type Lease } from '../manager/leader-election/elector.ts'
 import { CliError, exitCodes } from './errors.ts'
 import type { Host } from './virtual-clusters.ts'

@@ -62,6 +62,10 @@ export const command: Command = {
         'change the saved spec of a virtual cluster that the restore creates, such as isolation.quota.pods=50',
       multiple: true,
     },
+    'allow-weaker-isolation': {
+      type: 'boolean',
+      description: 'accept isolation settings or host rules that are weaker than those in the backup',
+    },
     ...acceptVersionOption,
     'skip-oversized': { type: 'boolean', description: 'leave out objects beyond the limits on size and nesting' },
     identity: {
@@ -112,6 +116,7 @@ export const command: Command = {
       newVolumes: input.options['new-volumes'] === true,
       deleteNewerVolumes: input.options['delete-newer-volumes'] === true,
       changeSpec: input.options['set'] === undefined ? undefined : (saved: object) => applySetFlags(input, saved),
+      allowWeakerIsolation: input.options['allow-weaker-isolation'] === true,
       acceptVersion: readVersion(input, 'accept-version'),
       skipOversized: input.options['skip-oversized'] === true,
       timeoutSeconds: readSeconds(input, 'timeout') ?? 120,

@@ -10,7 +10,7 @@ import { formatTrailer, formatHeader, formatItem, type BackupHeader } from './fo
 import { isStrayInternalKey } from './stray-entries.ts'
 
 /** The fields of a backup header that only the manager knows. */
-export type BackupMetadata = Pick<BackupHeader, 'taken' | 'dataId' | 'kubernetesVersion' | 'virtualCluster'> & {
+export type BackupMetadata = Omit<BackupHeader, 'state'> & {
   readonly id: string
 }
 

@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto'
 import { normalize } from '../../machinery/codec/normalize.ts'
+import { isObject } from '../../machinery/json-value.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import { compareKeys } from '../../store/key.ts'
@@ -13,6 +14,14 @@ import { parseJson } from '../../machinery/codec/json.ts'
 const FORMAT = 'tenantry-backup'
 /** Incremented when earlier releases can no longer read the format. */
 const VERSION = 1
+
+/** The isolation settings and the host rules in force, as in the status of a VirtualCluster. */
+export interface SavedSettings {
+  /** Absent for a cluster with its own nodes. */
+  readonly isolation?: { readonly runtimeClass?: string } | undefined
+  /** The rules that differ from the built-in ones. */
+  readonly rules?: object | undefined
+}
 
 export interface BackupHeader {
   /** When the backup was taken, in RFC 3339. */
@@ -29,6 +38,11 @@ export interface BackupHeader {
     readonly annotations?: StringMap
     readonly spec: object
   }
+  /** The VirtualClusterClass that the spec names. Earlier releases record neither this field nor the next two. */
+  readonly class?: { readonly name: string; readonly spec: object }
+  /** The labels of the VirtualCluster's namespace. */
+  readonly namespaceLabels?: StringMap
+  readonly settings?: SavedSettings
   /** The saved state: its id, the seed from which bootstrap objects derive their uids, and its revision. */
   readonly state: {
     readonly id: string
@@ -37,6 +51,18 @@ export interface BackupHeader {
     readonly createdAt: number
     readonly revision: number
   }
+}
+
+/** The cluster that a backup was taken of. */
+export interface Origin {
+  readonly namespace: string
+  readonly name: string
+  readonly stateId: string
+  readonly settings: SavedSettings | undefined
+}
+
+export function getOrigin({ virtualCluster: { namespace, name }, state, settings }: BackupHeader): Origin {
+  return { namespace, name, stateId: state.id, settings }
 }
 
 /** An object and its store key. `object` is null for a deleted bootstrap object. */
@@ -170,11 +196,24 @@ function parseHeader(value: unknown): BackupHeader {
     /^[0-9a-f]{32}$/.test(state.seed) &&
     Number.isSafeInteger(state.createdAt) &&
     Number.isSafeInteger(state.revision) &&
-    state.revision < MAX_REVISION
+    state.revision < MAX_REVISION &&
+    hasValidSurroundings(head)
   if (!isValid) throw corruptBackupError('a field of its header is missing or invalid')
   return head as BackupHeader
 }
 
+function hasValidSurroundings({ class: saved, namespaceLabels = {}, settings = {} }: Partial<BackupHeader>): boolean {
+  return (
+    (saved === undefined || (isNonEmptyString(saved?.name) && isObject(saved.spec))) &&
+    isObject(namespaceLabels) &&
+    Object.entries(namespaceLabels).flat().every(isLabelText) &&
+    isObject(settings) &&
+    [settings['isolation'], settings['rules']].every((part) => part === undefined || isObject(part))
+  )
+}
+
+/** Messages put the labels into a command line. */
+const isLabelText = (value: unknown): boolean => typeof value === 'string' && /^(\w[\w./-]*)?$/.test(value)
 const isRelease = (value: unknown): boolean => typeof value === 'string' && /^v1\.\d{1,3}\.\d{1,3}$/.test(value)
 const isNonEmptyString = (value: unknown): value is string => typeof value === 'string' && value !== ''
 

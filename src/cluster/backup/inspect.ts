@@ -4,7 +4,15 @@ import { GarbageLimit } from '../../store/garbage.ts'
 import type { Usage } from '../../store/usage.ts'
 import { checkObjectSize, ContentCheck, ContentError, type ContentRules } from './content-check.ts'
 import { readLines } from './file.ts'
-import { BackupError, BackupParser, corruptBackupError, peekKey } from './format.ts'
+import {
+  BackupError,
+  BackupParser,
+  corruptBackupError,
+  getOrigin,
+  notBackupError,
+  peekKey,
+  type Origin,
+} from './format.ts'
 import { isStrayObject } from './stray-entries.ts'
 
 /** No object within the limit on its decoded size has longer JSON: a number of 25 bytes counts 16. */
@@ -23,7 +31,7 @@ export interface InspectionRequest {
 }
 
 export type Inspection =
-  | { readonly usage: Usage; readonly isCopy: boolean; readonly kubernetesVersion: string }
+  | { readonly usage: Usage; readonly isCopy: boolean; readonly kubernetesVersion: string; readonly origin: Origin }
   /** Only a BackupError has a hint. */
   | { readonly rejection: string; readonly hint?: string }
 
@@ -49,7 +57,7 @@ async function inspectLines(
   const check = new ContentCheck(rules)
   const garbage = new GarbageLimit()
   const { usage } = check
-  let saved: string | undefined
+  let origin: Origin | undefined
   let kubernetesVersion = UNRECORDED_VERSION
   let reportedBytes = 0
   const inspectLine = (line: Buffer): void => {
@@ -58,8 +66,8 @@ async function inspectLines(
     garbage.makeRoom(line.length)
     const record = parser.read(line)
     if ('head' in record) {
-      if (saved !== undefined) throw corruptBackupError('it contains more than one virtual cluster')
-      saved = `${record.head.virtualCluster.namespace}/${record.head.virtualCluster.name}`
+      if (origin !== undefined) throw corruptBackupError('it contains more than one virtual cluster')
+      origin = getOrigin(record.head)
       kubernetesVersion = record.head.kubernetesVersion ?? kubernetesVersion
     }
     if (!('item' in record)) return
@@ -78,5 +86,6 @@ async function inspectLines(
   }
   parser.finish()
   check.finish()
-  return { usage, isCopy: saved !== cluster, kubernetesVersion }
+  if (origin === undefined) throw notBackupError()
+  return { usage, isCopy: `${origin.namespace}/${origin.name}` !== cluster, kubernetesVersion, origin }
 }

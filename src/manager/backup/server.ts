@@ -27,6 +27,8 @@ export interface BackupEndpoint {
   readonly seal: string
   /** Absent for a manager of an earlier release, whose restores delete the volumes that are newer than the backup. */
   readonly retainsVolumes?: true
+  /** Absent for a manager of an earlier release, which ignores the settings in the header of a backup. */
+  readonly checksIsolation?: true
 }
 
 /** What the client of a restore has asked for. */
@@ -51,8 +53,8 @@ export interface ExpectedTransfer {
   authorize(kubeconfigHash: string | undefined): Promise<void>
   /** Streams the backup. @throws TransferError */
   download(): Promise<AsyncIterable<Uint8Array>>
-  /** Accepts an uploaded backup. @throws TransferError, BackupError */
-  upload(file: AsyncIterable<Uint8Array>, volumes: VolumeOptions): Promise<void>
+  /** Accepts an uploaded backup. @param acceptedFields see saved-settings.ts @throws TransferError, BackupError */
+  upload(file: AsyncIterable<Uint8Array>, volumes: VolumeOptions, acceptedFields: readonly string[]): Promise<void>
 }
 
 /** A rejection with the HTTP status code for the client. */
@@ -113,7 +115,7 @@ export class BackupServer {
     const server = await (this.#server ??= this.#open())
     const { port } = server.address() as AddressInfo
     const endpoint = { for: hash, port, ...(pod && { pod: `${pod.namespace}/${pod.name}` }), machine: hostname() }
-    return { ...endpoint, seal: computeSeal(endpoint, kubeconfigHash), retainsVolumes: true }
+    return { ...endpoint, seal: computeSeal(endpoint, kubeconfigHash), retainsVolumes: true, checksIsolation: true }
   }
 
   async #open(): Promise<Server> {
@@ -164,10 +166,12 @@ export class BackupServer {
       } else {
         // Validating the upload takes time, during which the connection is idle.
         request.once('end', () => request.socket.setTimeout(0))
-        await transfer.upload(request, {
+        const volumes = {
           newVolumes: request.headers['x-new-volumes'] === 'true',
           deleteNewerVolumes: request.headers['x-delete-newer-volumes'] === 'true',
-        })
+        }
+        const accepted = new URLSearchParams(String(request.headers['x-accept-weaker'] ?? ''))
+        await transfer.upload(request, volumes, accepted.getAll('field'))
         response.writeHead(200).end()
       }
       this.#expected.delete(sha256Hex(token))

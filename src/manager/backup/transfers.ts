@@ -4,11 +4,10 @@ import { rm, stat } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { randomUUID } from 'node:crypto'
-import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
-import { corruptBackupError, identifyBackup, type BackupHeader } from '../../cluster/backup/format.ts'
+import { corruptBackupError, identifyBackup, type BackupHeader, type Origin } from '../../cluster/backup/format.ts'
 import type { Usage } from '../../store/usage.ts'
 import type { ControlPlane } from '../engines/engine.ts'
 import type { StoredStates } from '../engines/stored-states.ts'
@@ -29,6 +28,8 @@ import { authorizeTransfer, ensureTransferSecret, readKubeconfigHash } from './a
 import { NoRoomError, type CopyAdmission, type CopyTarget } from './copy-admission.ts'
 import { checkSpaceWhileWriting } from './free-space.ts'
 import { chooseRestoreKind, PendingRestores, type PendingRestore, type RestoreKind } from './pending-restores.ts'
+import { describeRefusal, findRestoreWeakenings, isRollback, resolveConfinement } from './saved-settings.ts'
+import { SurroundingsReader, type Surroundings, type SurroundingsOptions } from './surroundings.ts'
 import type { SharedUploads } from './shared-uploads.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
 import { recordOwnFields } from '../api/effective-spec.ts'
@@ -49,8 +50,7 @@ import { chooseRestoredDataId } from '../state/data-ids.ts'
 import { describeOutdatedCopy } from '../state/outdated.ts'
 import { hasPhase } from '../api/readiness.ts'
 
-export interface TransfersOptions extends BackupServerOptions {
-  readonly host: Client
+export interface TransfersOptions extends BackupServerOptions, SurroundingsOptions {
   readonly copies: CopyAdmission
   /** The directory for uploaded backups. */
   readonly dir: string
@@ -96,6 +96,7 @@ export class Transfers {
   readonly #options: TransfersOptions
   readonly #server: BackupServer
   readonly #pendingRestores: PendingRestores
+  readonly #surroundings: SurroundingsReader
   /** The virtual cluster of each state that this replica is about to restore. Any replica can restore a paused cluster. */
   readonly #uploaded = new Map<StateId, string>()
   /** The virtual clusters whose scheduled backup is being read. */
@@ -109,6 +110,7 @@ export class Transfers {
     this.#options = options
     this.#server = new BackupServer(options)
     this.#pendingRestores = new PendingRestores(options.dir)
+    this.#surroundings = new SurroundingsReader(options)
   }
 
   /** Returns the backup that must be restored before the state is used again. */
@@ -251,7 +253,7 @@ export class Transfers {
           this.#begin(object, state.id, request.verb),
         ),
       download: () => this.#download(object, state),
-      upload: (file, volumes) => this.#upload(object, state.id, findTarget, file, volumes),
+      upload: (...upload) => this.#upload(object, state.id, findTarget, ...upload),
     }
     if (request.verb === 'backup' && state.state === 'kept') await ensureTransferSecret(host, object)
     const endpoint = await this.#server.expect(request.hash, transfer, (await readKubeconfigHash(host, object)) ?? '')
@@ -265,17 +267,19 @@ export class Transfers {
   /** Returns what the header of a backup would record now. @throws TransferError if no backup may be taken */
   async describeBackup(object: VirtualCluster, id: StateId): Promise<BackupMetadata> {
     this.#begin(object, id, 'backup')
+    const surroundings = await this.#surroundings.read(object)
     await this.#requireCurrentData(object, id)
-    return this.#describe(object, id)
+    return this.#describe(object, id, surroundings)
   }
 
   /** Writes a backup to a temporary file, which the caller must delete, and returns its path. It loads no cluster. */
   async spoolBackup(object: VirtualCluster, id: StateId, options: SpoolOptions): Promise<string> {
     using transfer = this.#follow(object, id, 'backup')
     const signal = AbortSignal.any([options.signal, transfer.stopped.signal])
+    const surroundings = await this.#surroundings.read(object)
     await this.#requireCurrentData(object, id)
     const place = this.#pendingRestores.createUploadPath()
-    const scanned = await this.#options.storage.scanBackup(id, this.#describe(object, id))
+    const scanned = await this.#options.storage.scanBackup(id, this.#describe(object, id, surroundings))
     const file = scanned ?? (await this.#download(object, { id, state: 'kept' }))
     // A stream holds a snapshot until it is destroyed, even if nothing has read from it.
     const bytes = file instanceof Readable ? file : Readable.from(file)
@@ -330,8 +334,9 @@ export class Transfers {
   async #download(object: VirtualCluster, { id, state }: IdentifiedState): Promise<AsyncIterable<Uint8Array>> {
     if (state !== 'kept' && this.#options.plane(id) === undefined)
       throw new TransferError(409, 'the virtual cluster has no stored state to back up; see its condition Ready')
+    const surroundings = await this.#surroundings.read(object)
     await this.#requireCurrentData(object, id)
-    const about = this.#describe(object, id)
+    const about = this.#describe(object, id, surroundings)
     try {
       return this.#options.plane(id)?.backup(about) ?? (await this.#options.storage.backup(id, about))
     } catch (error) {
@@ -339,7 +344,7 @@ export class Transfers {
     }
   }
 
-  #describe(object: VirtualCluster, id: StateId): BackupMetadata {
+  #describe(object: VirtualCluster, id: StateId, surroundings: Surroundings): BackupMetadata {
     const { namespace = '', name = '', labels, annotations = {} } = object.metadata
     const inForce = revertUnappliedEdits(object)
     const own = [
@@ -361,6 +366,7 @@ export class Transfers {
       taken: new Date(this.#options.now()).toISOString(),
       ...(kubernetesVersion !== undefined && { kubernetesVersion }),
       virtualCluster,
+      ...surroundings,
     }
   }
 
@@ -370,6 +376,7 @@ export class Transfers {
     findTarget: () => Promise<RestoreTarget>,
     file: AsyncIterable<Uint8Array>,
     volumes: VolumeOptions,
+    acceptedFields: readonly string[],
   ) {
     using transfer = this.#follow(object, id, 'restore')
     const place = this.#pendingRestores.createUploadPath()
@@ -381,13 +388,14 @@ export class Transfers {
       )
       const { copies, markers } = this.#options
       const target = await findTarget()
-      const { isCopy, usage, kubernetesVersion } = await copies.admitBackup(
+      const { isCopy, usage, kubernetesVersion, origin } = await copies.admitBackup(
         target,
         { file: place, cluster: keyOf(object) },
         transfer.stopped.signal,
       )
       try {
         if (isCopy) this.#requireNoData(target.object, id)
+        if (!isRollback(origin, target.object, id)) this.#requireIsolation(target.object, origin, acceptedFields)
         transfer.isAccepted = true
         await this.#admitVersion(target.object, kubernetesVersion)
         await this.#annotate(object, RESTORING_ANNOTATION, randomUUID())
@@ -414,6 +422,14 @@ export class Transfers {
         409,
         `virtual cluster ${keyOf(object)} already has data, which a copy never replaces; choose another name, or delete it first`,
       )
+  }
+
+  /** @param object has the effective spec @throws TransferError, BackupError */
+  #requireIsolation({ metadata, spec }: VirtualCluster, origin: Origin, acceptedFields: readonly string[]): void {
+    const owner = { namespace: metadata.namespace!, name: metadata.name! }
+    const after = resolveConfinement(spec, owner, this.#options.defaults)
+    const refused = findRestoreWeakenings(origin, owner, after, acceptedFields)
+    if (refused.length > 0) throw new TransferError(409, describeRefusal(refused))
   }
 
   /** Until a cluster has run, only the status can tell a later edit of the spec that it is a downgrade. @throws InvalidSpecError */

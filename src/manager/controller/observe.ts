@@ -152,7 +152,11 @@ async function findIncident(context: ReconcileContext, { object, state }: Subjec
   }
   // A backup request replaces the annotation, and a failed attempt removes it. Neither is a decision to start empty.
   const wasWaiting = state.state === 'new' && readIncident(object.status) === 'Restoring'
-  if (wasWaiting || awaitsSavedState(object, state) || (state.state !== 'kept' && transfers.isRestoreRequested(object))) {
+  if (
+    wasWaiting ||
+    awaitsSavedState(object, state) ||
+    (state.state !== 'kept' && transfers.isRestoreRequested(object))
+  ) {
     const message = `the virtual cluster is waiting for a backup to be uploaded. If the upload failed, run the restore again, or ${discard} to start without the backup.`
     return { reason: 'Restoring', message }
   }

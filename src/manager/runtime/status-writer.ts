@@ -73,7 +73,11 @@ export class StatusWriter {
     if (marked && annotations?.[STATE_ANNOTATION] === id && taken && Object.keys(changes).length === 0) return object
     const written = await this.#patch(object, {
       resourceVersion,
-      annotations: { ...changes, ...(id && { [STATE_ANNOTATION]: id }), ...(!taken && { [MANAGER_ANNOTATION]: ownership.identity }) },
+      annotations: {
+        ...changes,
+        ...(id && { [STATE_ANNOTATION]: id }),
+        ...(!taken && { [MANAGER_ANNOTATION]: ownership.identity }),
+      },
       ...(!marked && deletionTimestamp === undefined && { finalizers: [...finalizers, FINALIZER] }),
     })
     if (taken || before === undefined || !(await ownership.hasReturned(before))) return written

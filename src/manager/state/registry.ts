@@ -10,7 +10,12 @@ import { equalJson } from '../../machinery/equality.ts'
 import { getUid, toStateId, type ObjectUid, type StateId } from '../api/ids.ts'
 import { identify, type IdentifiedState } from './identify.ts'
 import { followInBatches, type RegistryEntries } from './registry-entries.ts'
-import { SAVED_STATE_ANNOTATION, STATE_ANNOTATION, type VirtualCluster, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import {
+  SAVED_STATE_ANNOTATION,
+  STATE_ANNOTATION,
+  type VirtualCluster,
+  type VirtualClusterSpec,
+} from '../api/virtual-cluster.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { createDataId } from './data-ids.ts'
 import { explainTakenId, type Reservation } from './saved-ids.ts'

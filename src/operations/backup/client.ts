@@ -64,7 +64,9 @@ export interface BackupConnection extends AsyncDisposable {
   get(): Promise<IncomingMessage>
   /** Whether the manager retains the volumes that are newer than a backup. */
   readonly retainsVolumes: boolean
-  put(file: Readable, volumes: VolumeOptions): Promise<void>
+  /** Whether the manager rejects a backup whose cluster was more isolated, except in `acceptedFields`. */
+  readonly checksIsolation: boolean
+  put(file: Readable, volumes: VolumeOptions, acceptedFields: readonly string[]): Promise<void>
 }
 
 /** Requests a transfer with an annotation, and waits until the manager announces its endpoint. @throws CliError */
@@ -126,9 +128,15 @@ export async function connectToBackupServer(
       return await checkResponse(await awaitResponse(outgoing))
     },
     retainsVolumes: backupEndpoint.retainsVolumes === true,
-    async put(file, { newVolumes, deleteNewerVolumes }) {
+    checksIsolation: backupEndpoint.checksIsolation === true,
+    async put(file, { newVolumes, deleteNewerVolumes }, acceptedFields) {
+      const accepted = new URLSearchParams(acceptedFields.map((field) => ['field', field])).toString()
       const options = { 'x-new-volumes': String(newVolumes), 'x-delete-newer-volumes': String(deleteNewerVolumes) }
-      const outgoing = request({ ...at, method: 'PUT', headers: { ...headers, ...options } })
+      const outgoing = request({
+        ...at,
+        method: 'PUT',
+        headers: { ...headers, ...options, 'x-accept-weaker': accepted },
+      })
       const response = awaitResponse(outgoing)
       // The server may reject the request before the upload has finished.
       const sent = pipeline(file, outgoing).catch((error: unknown) => error)

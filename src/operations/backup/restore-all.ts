@@ -69,7 +69,22 @@ async function checkCluster(
 async function checkAll(host: Host, source: Source, settings: RestoreSettings): Promise<Step<CheckedRestore>[]> {
   const steps: Step<CheckedRestore>[] = []
   for (const saved of source.clusters) steps.push(await checkCluster(host, source, saved, settings))
-  return steps
+  return rejectSharedStates(steps)
+}
+
+/** The first cluster would get the state id, and with it the claims that the host's backup tool restores for the other. */
+function rejectSharedStates(steps: readonly Step<CheckedRestore>[]): Step<CheckedRestore>[] {
+  const getId = (step: Step<CheckedRestore>): string | undefined =>
+    'restore' in step && step.restore.action === 'create' ? step.restore.backup.head.state.id : undefined
+  const byId = Map.groupBy(steps, getId)
+  return steps.map((step) => {
+    const { saved, target, taken } = step
+    const other = getId(step) && byId.get(getId(step))!.find((one) => one.target !== target)
+    if (!other) return step
+    const message = `its backup has the same state id as that of ${other.target}, so one of the files was edited`
+    const hint = 'Restore the cluster that owns the id first, by naming it.'
+    return { saved, target, taken, error: new CliError(message, exitCodes.failed, hint) }
+  })
 }
 
 async function addPlans(host: Host, checked: readonly Step<CheckedRestore>[], settings: RestoreSettings) {

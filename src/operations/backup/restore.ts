@@ -29,6 +29,7 @@ import { formatCount } from '../plural.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
 import { connectToBackupServer, createTicket, hasData, isBrokenConnection, scopeHints, type Ticket } from './client.ts'
 import { Contents } from './contents.ts'
+import { requireVerifiedIsolation, warnIfOtherState } from './host-check.ts'
 import { printInitNotes } from './init-notes.ts'
 import { selectByName, type SelectionOptions } from './selection.ts'
 import { readSummaries, type Summary } from './summary.ts'
@@ -104,6 +105,8 @@ export interface RestoreSettings {
   readonly newVolumesOption?: string
   /** Lets the host delete the volumes and snapshots that are newer than the backup. @default they are retained */
   readonly deleteNewerVolumes?: boolean | undefined
+  /** Lets the cluster come back with weaker isolation settings or host rules than its backup records. @default false */
+  readonly allowWeakerIsolation?: boolean | undefined
   /** Allows a downgrade, or a skipped minor version, to this Kubernetes version. */
   readonly acceptVersion?: string | undefined
   /** Changes the saved spec, from which the restore creates the VirtualCluster. */
@@ -133,7 +136,7 @@ export const createEarlierManagerError = (): CliError =>
 /** Returns the VirtualCluster once it has the data. @throws CliError */
 export async function restoreBackup(
   unscoped: Host,
-  { head, index, objects, strayKeys, oversizedKeys, file, alone }: SelectedBackup,
+  { head, index, objects, claims, strayKeys, oversizedKeys, file, alone }: SelectedBackup,
   settings: RestoreSettings,
 ): Promise<VirtualCluster> {
   const from = head.virtualCluster
@@ -162,6 +165,8 @@ export async function restoreBackup(
       head,
       own,
       changeSpec: settings.changeSpec,
+      allowWeakerIsolation: settings.allowWeakerIsolation,
+      newVolumes,
       timeoutSeconds,
     })
     await using server = await connectToBackupServer(host, target.object, own, timeoutSeconds).catch(
@@ -179,6 +184,7 @@ export async function restoreBackup(
     isEarlierManager = !server.retainsVolumes
     if (isEarlierManager && !copy && !deleteNewerVolumes && hasVolumes(await getVirtualCluster(host, namespace, name)))
       throw createEarlierManagerError()
+    if (!server.checksIsolation) requireVerifiedIsolation(target)
     // The manager recognizes a copy by a header that names another cluster.
     const needsOtherName = copy && name === from.name && namespace === from.namespace
     const sent = needsOtherName ? { ...head, virtualCluster: { ...from, name: `${name}.original` } } : head
@@ -187,7 +193,7 @@ export async function restoreBackup(
         ? createReadStream(file)
         : compressBackup(readBackupLines(file, index, sent, skipped))
     stage = copy ? 'filling' : 'uploading'
-    await server.put(bytes, { newVolumes, deleteNewerVolumes })
+    await server.put(bytes, { newVolumes, deleteNewerVolumes }, target.acceptedFields)
     stage = 'uploaded'
   } catch (error) {
     const isDeleted = await target?.undo().catch(() => false)
@@ -229,6 +235,7 @@ export async function restoreBackup(
   for (const key of skipped)
     host.notify(`warning: ${key} was not restored, because it exceeds the limit on the size or nesting of an object`)
   await printInitNotes(host, now, target.created)
+  if (target.created && !copy && claims > 0) warnIfOtherState(host, head, now)
   printExpiryNotice(host, now)
   printAuditWarning(host, now)
   if (target.created && !copy)

@@ -12,6 +12,9 @@ import { recreateOnHost } from '../new-cluster.ts'
 import { undoCreation } from '../undo-creation.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
 import { cancelTransfer, hasData, isRestoreRequested, type Ticket } from './client.ts'
+import { checkHost, reportPrediction, type HostCheck } from './host-check.ts'
+import { setUpHost } from './host-setup.ts'
+import { listAcceptedFields } from '../../manager/backup/saved-settings.ts'
 import { readIncident } from '../../manager/api/lifecycle.ts'
 import { hasAdoptedState } from '../orphans.ts'
 import { sha256Hex } from '../../manager/backup/server.ts'
@@ -52,7 +55,12 @@ function isClaimed(object: VirtualCluster, own: Ticket): boolean {
 const needsRequest = (object: VirtualCluster): boolean =>
   !hasData(object) && !hasAdoptedState(object) && readIncident(object.status) !== 'Restoring'
 
-export interface Target {
+interface Checks extends HostCheck {
+  /** The settings that may be weaker than in the backup. */
+  readonly acceptedFields: readonly string[]
+}
+
+export interface Target extends Checks {
   readonly object: VirtualCluster
   /** Whether this command created the object. */
   readonly created: boolean
@@ -67,7 +75,17 @@ interface RestoreRequest {
   readonly copy: boolean
   readonly head: BackupHeader
   readonly own: Ticket
+  readonly allowWeakerIsolation?: boolean | undefined
+  readonly newVolumes?: boolean | undefined
   readonly timeoutSeconds: number
+}
+
+/** @param existing @default the restore creates the VirtualCluster @throws CliError */
+async function runHostChecks(host: Host, request: RestoreRequest, existing?: VirtualCluster): Promise<Checks> {
+  const saved = buildVirtualCluster({ ...request, changeSpec: undefined }).spec
+  const wanted = buildVirtualCluster(request)
+  const acceptedFields = listAcceptedFields(saved, wanted.spec, request.allowWeakerIsolation === true)
+  return { ...(await checkHost(host, { ...request, acceptedFields }, existing ?? wanted)), acceptedFields }
 }
 
 export async function findTarget(host: Host, namespace: string, name: string): Promise<VirtualCluster | undefined> {
@@ -92,10 +110,14 @@ export const isWaitingForBackup = (object: VirtualCluster): boolean =>
  */
 export async function checkTarget(host: Host, request: RestoreRequest): Promise<VirtualCluster | undefined> {
   const existing = await findTarget(host, request.namespace, request.name)
-  if (existing === undefined || isBeingUndone(existing)) return undefined
+  if (existing === undefined || isBeingUndone(existing)) {
+    reportPrediction(host, await runHostChecks(host, request))
+    return undefined
+  }
   const isWaiting = isWaitingForBackup(existing)
   if (request.copy && !isWaiting) throw createExistsError(existing)
   checkExistingSpec(host, request, existing, isWaiting)
+  reportPrediction(host, await runHostChecks(host, request, existing))
   return isWaiting && !hasAdoptedState(existing) ? undefined : existing
 }
 
@@ -120,11 +142,14 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
   }
   const wanted = buildVirtualCluster(request)
   if (existing === undefined || isUndone) {
+    const checks = await runHostChecks(host, request)
+    await setUpHost(host, checks.missing)
     await recreateOnHost(host, wanted, request.timeoutSeconds).catch((error: unknown) => {
       throw copy && isReason(error, 'AlreadyExists') ? createExistsError(wanted) : error
     })
     const object = await find()
     return {
+      ...checks,
       object,
       created: true,
       undo: async () => (await undoCreation(host, object, (now) => isClaimed(now, own))) || cancel(object, true),
@@ -133,7 +158,8 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
   const isWaiting = isWaitingForBackup(existing)
   if (copy && !isWaiting) throw createExistsError(existing)
   checkExistingSpec(host, request, existing, isWaiting)
-  return { object: existing, created: false, undo: () => cancel(existing, isWaiting) }
+  const checks = await runHostChecks(host, request, existing)
+  return { ...checks, object: existing, created: false, undo: () => cancel(existing, isWaiting) }
 }
 
 /** A restore keeps the spec of an existing cluster. @throws CliError if the request needs another one */
