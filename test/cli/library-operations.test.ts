@@ -200,6 +200,7 @@ for (const [title, library] of Object.entries({ tenantry: published, 'tenantry/i
       const { location } = (await waitForBackup(host.client, 'saved')).backup
 
       const restored = await library.restoreVirtualCluster({ host, from: file })
+      assert.deepEqual(restored.restored, { newerVolumes: [], bindingAdvice: [], lostClaims: 0 })
       await readNote(restored, 'before')
       await assert.rejects(readNote(restored, 'after'), { code: 404 })
 

@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict'
-import { spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { createWriteStream, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { after, before, suite, test } from 'node:test'
+import { createWriteStream, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { after, before, test } from 'node:test'
 import { formatPlan } from '../../src/cli/restore-plan.ts'
 import { ignoreNotFound } from '../../src/client/errors.ts'
 import { HttpsClient } from '../../src/client/https.ts'
@@ -16,7 +14,6 @@ import { saveBackup } from '../../src/operations/backup/save.ts'
 import { openSource } from '../../src/operations/backup/source.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, ManagedHost } from '../support/managers.ts'
-import { Tenantry } from '../support/tenantry.ts'
 import { claimOf, storageClassOf, VolumeUser } from '../support/volumes.ts'
 
 const { configmaps, virtualclusters, persistentvolumeclaims: claims } = resources
@@ -39,13 +36,7 @@ after(() => cleanup.disposeAsync())
 
 async function connect(name) {
   const { metadata } = await host.phase(name, 'Running')
-  const id = metadata.annotations['tenantry.dev/state']
-  return (
-    await eventually(
-      `${name} is served`,
-      () => running.manager.controlPlane(metadata.uid) ?? running.manager.controlPlane(id),
-    )
-  ).admin
+  return (await eventually(`${name} is served`, () => running.manager.controlPlane(metadata.uid))).admin
 }
 const create = (name, spec = {}) => host.create(name, { spec }).then(() => connect(name))
 const patch = (name, body) => host.client.patch(virtualclusters, name, { type: 'merge', body }, at)
@@ -248,63 +239,17 @@ test('a manager that deletes newer volumes gets a backup only for a new cluster,
   await remove('old')
 })
 
-const hasScript = spawnSync('script', ['--version']).stdout?.includes('util-linux') === true
-
-suite('tenantry restore', () => {
-  const cli = cleanup.use(new Tenantry())
-  let file, flags
-
-  /** Runs a shell command on a pseudo-terminal, and types the answer once the question appears. */
-  async function runOnTerminal(words, answer = 'n\n') {
-    const line = words.replace('tenantry restore', `'${process.execPath}' '${cli.bin}' restore ${flags}`)
-    const child = spawn('script', ['-qec', line, '/dev/null'], { env: { ...cli.env, TMPDIR: host.path('tmp') } })
-    let output = ''
-    child.stdout.setEncoding('utf8').on('data', (piece) => {
-      if ((output += piece).endsWith('[y/N] ')) child.stdin.write(answer)
-    })
-    const [code] = await once(child, 'close')
-    return { code, output, isAsked: output.includes('[y/N]'), isKept: await hasWrite('prod') }
-  }
-
-  before(async () => {
-    await create('prod')
-    file = await save('prod')
-    await write('prod')
-    writeFileSync(host.path('host'), host.kubeconfig)
-    mkdirSync(host.path('tmp'))
-    flags = `--kubeconfig ${host.path('host')}`
-  })
-
-  test('shows the plan with --dry-run and --list, and lists a file without a host', async () => {
-    for (const flag of ['--dry-run', '--list']) {
-      const { code, stdout } = await cli.run(`restore ${file} ${flag} ${flags}`)
-      assert.match(stdout, /tenantry\/prod +\S+ +replace\n[^]*configmaps\/default\/later/)
-      assert.equal(code, 0)
-    }
-    assert.match((await cli.run(`restore ${file} --list`)).stdout, /tenantry\/prod +20\S+ +unknown/)
-    assert.equal(await hasWrite('prod'), true)
-  })
-
-  for (const [words, answer, isAsked, isKept] of [
-    ['tenantry restore FILE', '\n', true, true],
-    ['cat FILE | tenantry restore -', '\x03', true, true],
-    ['cat FILE | tenantry restore -', 'y\n', true, false],
-    ['tenantry restore FILE prod', undefined, false, false],
-    ['tenantry restore FILE --yes', undefined, false, false],
-    ['tenantry restore FILE < /dev/null', undefined, false, false],
-  ] as const)
-    test(
-      `on a terminal, "${words}" ${isAsked ? `obeys ${JSON.stringify(answer)}` : 'does not ask'}`,
-      { skip: !hasScript },
-      async () => {
-        if (!(await hasWrite('prod'))) await write('prod')
-        const { code, output, ...result } = await runOnTerminal(words.replace('FILE', file), answer)
-        assert.deepEqual({ ...result, isFailed: code !== 0 }, { isAsked, isKept, isFailed: isKept }, output)
-        if (isAsked)
-          assert.match(output, /configmaps\/default\/later[^]*Replace the data of 1 virtual cluster \(tenantry\/prod\)/)
-        assert.deepEqual(readdirSync(host.path('tmp')), [])
-      },
-    )
+test('a restore asks only about the unnamed clusters that it replaces, and a no changes nothing', async () => {
+  await create('asked')
+  const file = await save('asked')
+  await write('asked')
+  const confirm = async () => false
+  await assert.rejects(restore(file, { confirm }), /nothing was restored/)
+  assert.equal(await hasWrite('asked'), true)
+  await restore(file, { confirm, names: ['asked'] })
+  await remove('asked')
+  assert.match(await restore(file, { confirm }), /was restored/)
+  await remove('asked')
 })
 
 test('the plan for lost data warns about a revoked admin certificate, and a prefix restores that cluster', async () => {

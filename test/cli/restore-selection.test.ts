@@ -40,6 +40,10 @@ suite('restore of a file that has one name in two namespaces', () => {
     }
   })
   beforeEach(async () => {
+    // A restore of the whole file would skip the clusters that an earlier test has restored.
+    const body = { metadata: { annotations: { 'tenantry.dev/restored-backup': null } } }
+    for (const namespace of namespaces)
+      await host.client.patch(resources.virtualclusters, 'app', { type: 'merge', body }, { namespace })
     for (const admin of await Promise.all(namespaces.map(connect)))
       await admin
         .create(resources.configmaps, { metadata: { name: 'later' } }, inDefault)
