@@ -13,7 +13,11 @@ for (const [line, answer, expected] of [
   ['echo n | COMMAND data', 'y\n', 'true'],
   ['echo n | COMMAND', 'n\n', 'undefined'],
 ])
-  test(`findConfirm in "${line}" on a terminal results in ${expected} for ${JSON.stringify(answer)}`, { skip }, async () => {
-    const { output } = await runOnTerminal(line.replace('COMMAND', `'${process.execPath}' -e '${program}'`), answer)
-    assert.match(output, new RegExp(`result: \\S*${expected}`))
-  })
+  test(
+    `findConfirm in "${line}" on a terminal results in ${expected} for ${JSON.stringify(answer)}`,
+    { skip },
+    async () => {
+      const { output } = await runOnTerminal(line.replace('COMMAND', `'${process.execPath}' -e '${program}'`), answer)
+      assert.match(output, new RegExp(`result: \\S*${expected}`))
+    },
+  )

@@ -51,10 +51,14 @@ for (const [words, answer, isAsked, isKept] of [
   ['restore FILE --yes', 'n\n', false, false],
   ['restore FILE < /dev/null', 'n\n', false, false],
 ] as const)
-  test(`on a terminal, "${words}" ${isAsked ? `obeys ${JSON.stringify(answer)}` : 'does not ask'}`, { skip }, async () => {
-    const line = words.replace('restore', `'${process.execPath}' '${cli.bin}' restore ${flags}`).replace('FILE', file)
-    const { code, output, ...result } = await runOnTerminal(line, answer, { ...cli.env, TMPDIR: host.path('tmp') })
-    assert.deepEqual([result.isAsked, await hasWrite(), code !== 0], [isAsked, isKept, isKept], output)
-    if (isAsked) assert.match(output, /default\/later[^]*Replace the data of 1 virtual cluster \(tenantry\/prod\)/)
-    assert.deepEqual(readdirSync(host.path('tmp')), [])
-  })
+  test(
+    `on a terminal, "${words}" ${isAsked ? `obeys ${JSON.stringify(answer)}` : 'does not ask'}`,
+    { skip },
+    async () => {
+      const line = words.replace('restore', `'${process.execPath}' '${cli.bin}' restore ${flags}`).replace('FILE', file)
+      const { code, output, ...result } = await runOnTerminal(line, answer, { ...cli.env, TMPDIR: host.path('tmp') })
+      assert.deepEqual([result.isAsked, await hasWrite(), code !== 0], [isAsked, isKept, isKept], output)
+      if (isAsked) assert.match(output, /default\/later[^]*Replace the data of 1 virtual cluster \(tenantry\/prod\)/)
+      assert.deepEqual(readdirSync(host.path('tmp')), [])
+    },
+  )
