@@ -2,6 +2,7 @@
 import { bootstrapUid } from '../../apiserver/bootstrap/entries.ts'
 import { prefixOf } from '../../apiserver/registry/key.ts'
 import { createEncoder } from '../../apiserver/registry/stored.ts'
+import { keepRawFields } from '../../apiserver/registry/stored-raw.ts'
 import { parseApiVersion, type OwnerReference } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { Range } from '../../store/contract.ts'
@@ -25,7 +26,11 @@ export function relinkBootstrapOwners(range: Range): Promise<void> {
     const relinked = ownerReferences.map((owner) => relink(range, namespace, owner))
     if (relinked.every((owner, i) => owner === ownerReferences[i])) return undefined
     object.metadata.ownerReferences = relinked
-    return omitDecoded({ type: 'put', key: entry.key, encode: createEncoder(object) })
+    return omitDecoded({
+      type: 'put',
+      key: entry.key,
+      encode: keepRawFields(createEncoder(object), entry.key, entry.bytes),
+    })
   })
 }
 

@@ -5,6 +5,7 @@
  */
 import { createReadStream } from 'node:fs'
 import { createEncoder, createReencoder } from '../../apiserver/registry/stored.ts'
+import { keepRawFields } from '../../apiserver/registry/stored-raw.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { ownBytes } from '../../store/bytes.ts'
 import type { BaseEntry, Entry, Range, Store, Write } from '../../store/contract.ts'
@@ -125,7 +126,8 @@ class Restorer {
       for (const [key, item] of items) {
         if (until !== undefined && compareKeys(key, until) > 0) break
         const object = adaptForRestore(item, () => undefined, this.#mode)
-        if (object !== null) writes.push(key.startsWith(INTERNAL_KEY_PREFIX) ? putVerbatim(item) : put(key, object))
+        if (object !== null)
+          writes.push(key.startsWith(INTERNAL_KEY_PREFIX) ? putVerbatim(item) : putItem(item, object))
         items.delete(key)
       }
       await this.#range.write(writes.map(omitDecoded))
@@ -147,12 +149,17 @@ class Restorer {
     const object = adaptForRestore(item, () => decodeEntry(entry), this.#mode)
     if (object === null) return deleteEntry(entry)
     if (object === item.object && item.bytes.equals(entry.bytes)) return undefined
-    return createEncoder(object)(entry.revision).bytes.equals(entry.bytes) ? undefined : put(key, object)
+    const write = putItem(item, object)
+    return write.encode(entry.revision).bytes.equals(entry.bytes) ? undefined : write
   }
 }
 
 function put(key: string, object: KubeObject): Write {
   return { type: 'put', key, encode: createEncoder(object) }
+}
+
+function putItem({ key, bytes }: BackupItem, object: KubeObject): Write {
+  return { type: 'put', key, encode: keepRawFields(createEncoder(object), key, bytes) }
 }
 
 /** Internal entries are not API objects and have no resourceVersion to update. */

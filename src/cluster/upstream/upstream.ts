@@ -127,9 +127,18 @@ export class Upstream implements UpstreamServer {
     const socketPath = join(folder, FILES.etcdSocket)
     const webhookConfiguration = buildWebhookConfiguration(keys.ca.certificate)
     const { runtime } = this.#options
+    const { version } = this.#kubernetes
     const identifyWriter = (prefix: string) => this.#writers.identify(prefix)
     this.#adapter = this.#resources.use(
-      await startEtcdAdapter({ socketPath, registry: api, podPolicy, identifyWriter, runtime, webhookConfiguration }),
+      await startEtcdAdapter({
+        socketPath,
+        registry: api,
+        podPolicy,
+        version,
+        identifyWriter,
+        runtime,
+        webhookConfiguration,
+      }),
     )
     const toServices = createServiceConnect(api.range, egress.services, egress.dialer)
     this.#resources.use(await startEgressProxy(join(folder, FILES.serviceEgressSocket), toServices))

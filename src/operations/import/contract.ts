@@ -13,6 +13,8 @@ import type { KubeObject } from '../../machinery/object.ts'
 export interface SourceObject {
   readonly resource: Resource
   readonly object: KubeObject
+  /** The text of its raw fields, such as the data of a ControllerRevision. Undefined for a kind without any. */
+  readonly rawFields?: readonly string[] | undefined
 }
 
 /** Objects of one resource that share a reason. */

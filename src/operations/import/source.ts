@@ -11,6 +11,7 @@ import { StatusError } from '../../machinery/status.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { findSimilar } from '../similar.ts'
 import { formatResource, type Finding, type ImportOptions, type Inventory, type OnProgress } from './contract.ts'
+import { RawFieldLister } from './raw-fields.ts'
 import { API_SERVICES, CRDS, findOmissionReason } from './skips.ts'
 
 const AGGREGATED = 'an aggregated API server provides them'
@@ -48,7 +49,7 @@ function checkReadOnly(call: Call): Call {
 export const openSource = (connection: Connection): Client =>
   new HttpsClient(new ReadOnlyWire(new Transport(connection, { userAgent: 'tenantry-import' })))
 
-const withRetries = (client: Client): Pick<Client, 'list'> => ({
+const withRetries = (client: Pick<Client, 'list'>): Pick<Client, 'list'> => ({
   list: (resource, query) => retryTransient(() => client.list(resource, query)),
 })
 
@@ -67,6 +68,7 @@ export async function readSource(client: Client, options: ImportOptions, onProgr
   const skipped: Finding[] = []
   const failed: Finding[] = []
   const omittedKinds = new Set<string>()
+  const rawFields = new RawFieldLister(client)
 
   for (const [index, served] of ordered.entries()) {
     onProgress('reading resources', index, ordered.length)
@@ -82,7 +84,7 @@ export async function readSource(client: Client, options: ImportOptions, onProgr
       continue
     }
     try {
-      read.set(name, { resource, items: await listAll(withRetries(client), resource) })
+      read.set(name, { resource, items: await listAll(withRetries(rawFields), resource) })
     } catch (error) {
       if (!(error instanceof StatusError) || error.code === 401 || name === 'namespaces') throw error
       const excluded = findOmissionReason(name, options)
@@ -100,7 +102,9 @@ export async function readSource(client: Client, options: ImportOptions, onProgr
   }
   const namespaces = new Map(itemsOf('namespaces').map(({ metadata }) => [metadata.name!, metadata.uid]))
   checkNames('exclude-namespaces', options.excludedNamespaces, [...namespaces.keys()])
-  const objects = [...read.values()].flatMap(({ resource, items }) => items.map((object) => ({ resource, object })))
+  const objects = [...read.values()].flatMap(({ resource, items }) =>
+    items.map((object) => ({ resource, object, rawFields: rawFields.get(object) })),
+  )
   return { id: namespaces.get('kube-system') ?? 'unknown', objects, omittedKinds, skipped, failed }
 }
 

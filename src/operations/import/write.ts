@@ -17,6 +17,7 @@ import type { OnProgress, Plan, PlannedObject, Report } from './contract.ts'
 import { listDifferences } from './differences.ts'
 import { buildFinalStatus, hasCondition, isFinishedJob } from './jobs.ts'
 import { ADMISSION_STAGE } from './plan.ts'
+import { stringifyCopy } from './raw-fields.ts'
 import { CRDS, isMirror } from './skips.ts'
 
 /** The last write to an object replaces its field managers with those of the source, so this one marks an incomplete copy. */
@@ -145,7 +146,7 @@ class PlanWriter {
     // Strict validation reports a field that this release does not know, instead of dropping it.
     const query = queryString({ fieldManager: FIELD_MANAGER, fieldValidation: 'Strict' })
     try {
-      const response = await this.#client.raw('POST', resourcePath(resource, namespace) + query, JSON.stringify(copy))
+      const response = await this.#client.raw('POST', resourcePath(resource, namespace) + query, stringifyCopy(planned))
       const created = parseJson(response) as KubeObject
       // Strict validation accepts a known field whose feature gate is off, which is then dropped.
       const dropped = findDroppedFields(copy['spec'], created['spec'], 'spec')

@@ -21,6 +21,7 @@ import {
   createReencoder,
   buildUnstoredResult,
 } from '../stored.ts'
+import { keepRawFields } from '../stored-raw.ts'
 
 /** A delete without a resourceVersion is retried after a concurrent write. */
 const ATTEMPTS = 5
@@ -126,6 +127,7 @@ async function attemptDelete(
       ),
     }
   }
-  const [after] = await core.range.write([{ type: 'put', key, expect: revision, encode: createEncoder(marked) }])
+  const encode = keepRawFields(createEncoder(marked), key, entry.bytes)
+  const [after] = await core.range.write([{ type: 'put', key, expect: revision, encode }])
   return { pending: toStoredObject(await viewForCall(call, after!, resource)) }
 }

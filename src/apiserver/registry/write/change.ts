@@ -44,6 +44,7 @@ import {
   pruneAndDefault,
 } from './strategy.ts'
 import { createEncoder, orderFields, orderedMeta, createReencoder, sideWrites, buildUnstoredResult } from '../stored.ts'
+import { keepRawFields } from '../stored-raw.ts'
 import { ObjectWrite, type Wait } from './object-write.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
@@ -331,7 +332,9 @@ class Changing extends ObjectWrite {
       if (!ends) this.limitDryRun(result)
       return written(await viewForCall(call, result.entry, resource))
     }
-    const encode = ends ? createReencoder(object) : this.limit(key, createEncoder(object))
+    const encode = ends
+      ? createReencoder(object)
+      : this.limit(key, keepRawFields(createEncoder(object), key, entry.bytes))
     const type = ends ? 'delete' : 'put'
     const [after] = await core.range.write([{ type, key, expect: entry.revision, encode }, ...sideWrites(others)])
     reservation?.commit(after!.revision)

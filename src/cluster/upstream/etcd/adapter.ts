@@ -20,6 +20,7 @@ import type { Entry, RangeIdentity } from '../../../store/contract.ts'
 import { StoreError } from '../../../store/error.ts'
 import { memoryStore } from '../../../store/memory.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
+import { parseMinorVersion } from '../flags.ts'
 import { GrpcCall, GrpcCode, GrpcError } from './grpc.ts'
 import { WriteGuards, type GuardedPolicy, type GuardedRegistry, type IdentifyWriter } from './guards.ts'
 import { KeyMap } from './keys.ts'
@@ -36,6 +37,8 @@ export interface EtcdAdapterOptions {
   readonly socketPath: string
   readonly registry: GuardedRegistry & Pick<Registry, 'range' | 'catalog' | 'events'>
   readonly podPolicy: GuardedPolicy
+  /** The release of kube-apiserver, such as `v1.31.4`. */
+  readonly version: string
   /** Decides the headroom of a write on a full store. */
   readonly identifyWriter: IdentifyWriter
   readonly runtime: Pick<Runtime, 'log' | 'now'>
@@ -77,7 +80,7 @@ export async function startEtcdAdapter(options: EtcdAdapterOptions): Promise<Etc
   const stopping = new AbortController()
   const target: WriteTarget = {
     range,
-    keys: new KeyMap(range, registry.catalog, await scratch.open('private')),
+    keys: new KeyMap(range, registry.catalog, await scratch.open('private'), parseMinorVersion(options.version)),
     fixed: webhookConfiguration && createWebhookEntry(webhookConfiguration, range.identity),
     guards: new WriteGuards(registry, options.podPolicy, options.identifyWriter),
     events: registry.events,

@@ -12,11 +12,14 @@ import { memoryStore } from '../../../store/memory.ts'
 import { PodPolicy } from '../../apiserver/registry.ts'
 import { silentLog } from '../../log.ts'
 import { openRange } from '../../storage/keyspace.ts'
+import { KUBERNETES_VERSION } from '../../version.ts'
 import { startEtcdAdapter, type EtcdAdapter } from './adapter.ts'
 import type { IdentifyWriter } from './guards.ts'
 
 export interface TestAdapterOptions {
   readonly store?: Store
+  /** @default the newest */
+  readonly version?: string
   readonly podGuard?: PodGuard
   readonly storeLimits?: StoreLimits
   readonly webhookConfiguration?: KubeObject
@@ -50,6 +53,7 @@ export async function startTestAdapter(options: TestAdapterOptions = {}): Promis
       socketPath,
       registry: own.api,
       podPolicy,
+      version: options.version ?? KUBERNETES_VERSION,
       identifyWriter: options.identifyWriter ?? (() => 'client'),
       runtime,
       ...(webhookConfiguration !== undefined && { webhookConfiguration }),

@@ -14,7 +14,6 @@ import { clusterQuotaPlugin } from '../../../apiserver/cluster-quota/plugin.ts'
 import type { Call, ServedResource, UserInfo } from '../../../apiserver/contract.ts'
 import type { Registry } from '../../../apiserver/registry/api.ts'
 import { groupKind } from '../../../apiserver/registry/core.ts'
-import { createEncoder } from '../../../apiserver/registry/stored.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { FieldError } from '../../../machinery/field.ts'
 import { findExceededLimit } from '../../../machinery/kinds/admissionregistration/limits.ts'
@@ -99,9 +98,8 @@ export class WriteGuards {
    * Charges the quota for a checked put, which must start in this tick. Returns its encoder, which enforces the store limit.
    * @throws StatusError
    */
-  reserve(change: Change & { readonly object: KubeObject }): (revision: number) => Encoded {
+  reserve(change: Change, encode: (revision: number) => Encoded): (revision: number) => Encoded {
     const [request] = this.#listRequests(change) as [AdmissionRequest]
-    const encode = createEncoder(change.object)
     if (request.operation === 'DELETE') return encode
     this.#chain.reserve(request)
     const call: Call = { user: HEADROOM_USERS[this.#identifyWriter(change.resource.prefix)] }

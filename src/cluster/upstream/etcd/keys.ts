@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Entry, Range } from '../../../store/contract.ts'
 import { unsupported, type KeyRange } from './requests.ts'
 import type { KeyValue } from './responses.ts'
-import { encodeValue } from './values.ts'
+import { createValueEncoder, type ValueEncoder } from './values.ts'
 
 /** The default of `--etcd-prefix`. */
 const ROOT = '/registry'
@@ -24,12 +24,13 @@ export interface Location {
   readonly range: Range
   /** In its storage version. Undefined for kube-apiserver's private keys. */
   readonly resource: ServedResource | undefined
+  readonly encodeValue: ValueEncoder
 }
 
 export const toStoreKey = ({ etcdPrefix, prefix }: Location, key: string): string =>
   prefix + key.slice(etcdPrefix.length)
 
-export const toKeyValue = ({ etcdPrefix, prefix }: Location, entry: Entry): KeyValue => ({
+export const toKeyValue = ({ etcdPrefix, prefix, encodeValue }: Location, entry: Entry): KeyValue => ({
   key: etcdPrefix + entry.key.slice(prefix.length),
   bytes: encodeValue(entry),
   revision: entry.revision,
@@ -45,13 +46,18 @@ export function findRangePrefix({ key, end }: KeyRange): string {
 
 export class KeyMap {
   readonly #range: Range
+  readonly #minor: number
   readonly #known = new Map<string, Location>()
   /** By the entry of the CRD. */
   readonly #custom = new WeakMap<Entry, Location | undefined>()
 
-  /** @param scratch holds the private keys, so that no backup or fork has them */
-  constructor(range: Range, catalog: LiveCatalog, scratch: Range) {
+  /**
+   * @param scratch holds the private keys, so that no backup or fork has them
+   * @param minor the minor version of kube-apiserver
+   */
+  constructor(range: Range, catalog: LiveCatalog, scratch: Range, minor: number) {
     this.#range = range
+    this.#minor = minor
     for (const served of catalog.all()) {
       if (served.custom !== undefined || !served.info.verbs.includes('watch')) continue
       const resource = catalog.storage(served)
@@ -60,7 +66,13 @@ export class KeyMap {
     }
     for (const name of PRIVATE) {
       const etcdPrefix = `${ROOT}/${name}/`
-      this.#known.set(etcdPrefix, { etcdPrefix, prefix: `private/${name}/`, range: scratch, resource: undefined })
+      this.#known.set(etcdPrefix, {
+        etcdPrefix,
+        prefix: `private/${name}/`,
+        range: scratch,
+        resource: undefined,
+        encodeValue: ({ bytes }) => bytes,
+      })
     }
   }
 
@@ -107,6 +119,6 @@ export class KeyMap {
 
   #locate(etcdPrefix: string, resource: ServedResource): Location {
     const prefix = resource.info.namespaced ? resource.prefix : `${resource.prefix}/`
-    return { etcdPrefix, prefix, range: this.#range, resource }
+    return { etcdPrefix, prefix, range: this.#range, resource, encodeValue: createValueEncoder(resource, this.#minor) }
   }
 }

@@ -3,6 +3,7 @@ import { isMirroredFromHost, QUOTA_VIEW_KEY } from '../../../apiserver/cluster-q
 import { objectOf, type ServedResource } from '../../../apiserver/contract.ts'
 import { groupResource, rulesOf } from '../../../apiserver/registry/core.ts'
 import { orderedMeta, orderFields } from '../../../apiserver/registry/stored.ts'
+import { findRawShape } from '../../../apiserver/registry/stored-raw.ts'
 import { decodeJsonBytes } from '../../../machinery/codec/json.ts'
 import { normalize } from '../../../machinery/codec/normalize.ts'
 import { isObject } from '../../../machinery/json-value.ts'
@@ -12,15 +13,35 @@ import { errors } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
 import type { Entry } from '../../../store/contract.ts'
 import { convertCrdToV1 } from './crd-versions.ts'
+import { encodeRawFields, escapeManagedFields } from './raw-values.ts'
 import { unsupported } from './requests.ts'
 
 const OPENING_BRACE = 0x7b
 
+/** The first minor version that omits an unset `creationTimestamp`. */
+const OMITS_TIMESTAMPS_MINOR = 34
+
+export type ValueEncoder = (entry: Entry) => Buffer
+
 /**
- * Returns the value that kube-apiserver reads. Its admission enforces every ResourceQuota that has a status. The status
- * of the quota view lags behind the usage and changes at any time, so it would cause false rejections and conflicts.
+ * Returns the function that gives the value that kube-apiserver reads.
+ *
+ * @param minor the minor version of kube-apiserver
  */
-export function encodeValue(entry: Entry): Buffer {
+export function createValueEncoder({ info, prefix }: ServedResource, minor: number): ValueEncoder {
+  // kube-apiserver parses all of a custom resource, so it keeps none of these bytes.
+  if (info.type === undefined) return ({ bytes }) => bytes
+  const shape = findRawShape(prefix)
+  if (shape !== undefined)
+    return (entry) => escapeManagedFields(encodeRawFields(entry, shape, minor < OMITS_TIMESTAMPS_MINOR))
+  return (entry) => escapeManagedFields(withoutQuotaStatus(entry))
+}
+
+/**
+ * The admission of kube-apiserver enforces every ResourceQuota that has a status. The status of the quota view lags behind
+ * the usage and changes at any time, so it would cause false rejections and conflicts.
+ */
+function withoutQuotaStatus(entry: Entry): Buffer {
   if (entry.key !== QUOTA_VIEW_KEY || !isMirroredFromHost(objectOf(entry))) return entry.bytes
   return Buffer.from(JSON.stringify({ ...objectOf(entry), status: {} }))
 }

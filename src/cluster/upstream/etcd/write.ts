@@ -3,7 +3,8 @@ import { isMirroredFromHost, QUOTA_VIEW_KEY } from '../../../apiserver/cluster-q
 import { objectOf, type ServedResource } from '../../../apiserver/contract.ts'
 import type { Registry } from '../../../apiserver/registry/api.ts'
 import { groupResource, waitForCommit } from '../../../apiserver/registry/core.ts'
-import { createReencoder, orderedMeta } from '../../../apiserver/registry/stored.ts'
+import { createEncoder, createReencoder, orderedMeta } from '../../../apiserver/registry/stored.ts'
+import { findRawShape, readStoredRawFields, withRawFields } from '../../../apiserver/registry/stored-raw.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { isObject } from '../../../machinery/json-value.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -13,6 +14,7 @@ import type { Entry, Range } from '../../../store/contract.ts'
 import { EVENTS_PREFIX } from '../../../store/usage.ts'
 import type { WriteGuards } from './guards.ts'
 import { toKeyValue, toStoreKey } from './keys.ts'
+import { decodeRawFields } from './raw-values.ts'
 import type { ReadSource } from './read.ts'
 import type { TxnRequest } from './requests.ts'
 import { NO_VALUE, type TxnResponse } from './responses.ts'
@@ -113,9 +115,17 @@ async function writeObject(
   const change = { resource, key, object, previous, old }
   guards.check(change)
   object.metadata = orderedMeta(object.metadata)
+  const shape = findRawShape(key)
+  const rawFields = shape === undefined ? [] : decodeRawFields(value, shape)
   // kube-apiserver detects an update without effect by comparing bytes, and the stored bytes differ from its own.
-  if (old !== undefined && equalJson(object, old)) return expect
-  const [entry] = await range.write([{ type: 'put', key, expect, encode: guards.reserve(change) }])
+  const hasSameValue = old !== undefined && equalJson(object, old)
+  if (
+    hasSameValue &&
+    (shape === undefined || equalJson(rawFields, readStoredRawFields(previous!.bytes.toString(), shape)))
+  )
+    return expect
+  const encode = shape === undefined ? createEncoder(object) : withRawFields(createEncoder(object), shape, rawFields)
+  const [entry] = await range.write([{ type: 'put', key, expect, encode: guards.reserve(change, encode) }])
   if (isNewEvent) events.created()
   return entry!.revision
 }
