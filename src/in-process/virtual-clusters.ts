@@ -6,7 +6,7 @@ import type { LimitedAccess } from '../client/limited-access.ts'
 import { readKubeconfigSecret } from '../manager/api/admin-kubeconfigs.ts'
 import { resources } from '../client/resources.ts'
 import { needsSecrets } from '../operations/init-secret-content.ts'
-import { createOnHost, ensureNamespace, validateOnHost } from '../operations/new-cluster.ts'
+import { checkCreation, createOnHost, ensureNamespace, validateOnHost } from '../operations/new-cluster.ts'
 import { DEFAULT_NAMESPACE } from '../operations/virtual-clusters.ts'
 import { markOwnFields, selectOwnSpec } from '../manager/api/effective-spec.ts'
 import { buildForkOptions } from '../manager/api/fork.ts'
@@ -98,7 +98,10 @@ async function submit(
   }
   if (needsSecrets(manifest.spec.init))
     return { object: await runCommand(host, (own) => createOnHost(own, manifest, TIMEOUT_SECONDS)), isNew: true }
-  await host.manager()
+  // Unlike the commands, this path lets the host drop unknown fields.
+  const validate = (one: VirtualCluster): Promise<VirtualCluster> =>
+    host.client.create(resources.virtualclusters, one, { namespace: one.metadata.namespace!, dryRun: true })
+  await runCommand(host, (own) => checkCreation({ ...own, client: host.client }, manifest, validate))
   await ensureNamespace(host, namespace)
   return { object: await host.client.create(resources.virtualclusters, manifest, { namespace }), isNew: true }
 }

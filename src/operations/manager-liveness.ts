@@ -2,6 +2,7 @@
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { humanDuration } from '../machinery/duration.ts'
+import { readCapabilities } from '../manager/api/capabilities.ts'
 import { MANAGER_LEASE_NAME, type Lease } from '../manager/leader-election/elector.ts'
 
 /** Milliseconds by which this machine's clock may differ from the managers'. */
@@ -34,6 +35,12 @@ export async function findLeaseExpiry(
 /** Returns none if the user may not list Leases. */
 export async function listActiveLeases(host: Client, now = Date.now()): Promise<Lease[]> {
   return (await listLeases(host)).filter((lease) => isLeaseActive(lease, now))
+}
+
+/** Whether the managers are restricted to other namespaces. One that is restarting counts too. False if that is unknown. */
+export async function isNamespaceUnserved(host: Client, namespace: string): Promise<boolean> {
+  const items = await listLeases(host)
+  return items.length > 0 && items.every((lease) => readCapabilities(lease)?.namespaces?.includes(namespace) === false)
 }
 
 async function listLeases(host: Client, signal?: AbortSignal): Promise<readonly Lease[]> {

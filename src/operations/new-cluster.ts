@@ -8,7 +8,7 @@ import { equalJson } from '../machinery/equality.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError } from './errors.ts'
-import { createInitSecret, explainSize, planInitSecret, reportInitSecret } from './init-secret.ts'
+import { createInitSecret, explainSize, planInitSecret, reportInitSecret, type InitSecretPlan } from './init-secret.ts'
 import { warnIfExposed } from './init-secret-content.ts'
 import type { Change } from './dry-run/init.ts'
 import { undoCreation } from './undo-creation.ts'
@@ -21,7 +21,8 @@ const MAX_OWN_AGE_MS = 10 * 60_000
 const RETRY_DELAY_MS = 1000
 
 /**
- * Creates the VirtualCluster, and its namespace and the Secrets of `spec.init` if the user may.
+ * Creates the VirtualCluster, and its namespace and the Secrets of `spec.init` if the user may. The checks of the dry run
+ * come first, so a rejected spec leaves nothing behind.
  * @param seconds how long to retry while the host is unavailable
  * @throws StatusError, ConnectionError, CliError
  */
@@ -50,12 +51,15 @@ export async function waitForPredecessor(host: Host, { metadata }: VirtualCluste
 async function createWithSecrets(host: Host, wanted: VirtualCluster, seconds: number): Promise<VirtualCluster> {
   const { name = '', namespace = '' } = wanted.metadata
   const until = performance.now() + seconds * 1000
-  await retryUntil(host, until, () => ensureNamespace(host, namespace))
-  const plan = await retryUntil(host, until, () => planInitSecret(host, wanted, (one) => postCluster(host, one, true)))
-  const { object, secrets } = plan
-  const created = await retryUntil(host, until, (again) => createOnce(host, object, again).catch(explainSize(plan)))
+  await retryUntil(host, until, () => checkCreation(host, wanted))
+  const isNewNamespace = await retryUntil(host, until, () => ensureNamespace(host, namespace))
+  const { plan, created } = await planAndCreate(host, wanted, until).catch((error: unknown) => {
+    // Another command may already use the namespace, so deleting it could destroy data.
+    if (isNewNamespace) host.notify(`note: the namespace "${namespace}" was created, and stays`)
+    throw error
+  })
   try {
-    for (const secret of secrets) await retryUntil(host, until, () => createInitSecret(host, secret, created))
+    for (const secret of plan.secrets) await retryUntil(host, until, () => createInitSecret(host, secret, created))
   } catch (error) {
     const hint = (await undoCreation(host, created))
       ? 'The virtual cluster was deleted.'
@@ -66,6 +70,72 @@ async function createWithSecrets(host: Host, wanted: VirtualCluster, seconds: nu
   reportInitSecret(host, plan)
   return created
 }
+
+async function planAndCreate(
+  host: Host,
+  wanted: VirtualCluster,
+  until: number,
+): Promise<{ readonly plan: InitSecretPlan; readonly created: VirtualCluster }> {
+  const plan = await retryUntil(host, until, () => planInitSecret(host, wanted, (one) => postCluster(host, one, true)))
+  const create = (again: boolean) => createOnce(host, plan.object, again).catch(explainSize(plan))
+  return { plan, created: await retryUntil(host, until, create) }
+}
+
+interface Rehearsal extends InitSecretPlan {
+  /** The VirtualCluster as the host would store it. */
+  readonly stored: VirtualCluster
+}
+
+/** Sends a VirtualCluster as a dry run. */
+type Validate = (object: VirtualCluster) => Promise<VirtualCluster>
+
+/** Changes nothing, and rejects only a VirtualCluster that is certain to fail. @throws StatusError, ConnectionError, CliError */
+export async function checkCreation(
+  host: Host,
+  wanted: VirtualCluster,
+  validate: Validate = (one) => postCluster(host, one, true),
+): Promise<void> {
+  const { stored, secrets } = await rehearseAnywhere(host, wanted, validate)
+  await checkChange(host, stored, { secrets }, false)
+}
+
+/** Sends the requests of a creation as dry runs. @throws StatusError, ConnectionError, CliError */
+async function rehearse(host: Host, wanted: VirtualCluster, validate: Validate): Promise<Rehearsal> {
+  const plan = await planInitSecret(host, wanted, validate)
+  return { ...plan, stored: await validate(plan.object).catch(explainSize(plan)) }
+}
+
+/**
+ * The host validates nothing in a namespace that does not exist yet, so a dry run in `default` applies the schema instead.
+ * Any other rejection there may be specific to that namespace, and does not count.
+ */
+async function rehearseAnywhere(host: Host, wanted: VirtualCluster, validate: Validate): Promise<Rehearsal> {
+  try {
+    return await rehearse(host, wanted, validate)
+  } catch (error) {
+    if (!isNamespaceMissing(error)) throw error
+  }
+  try {
+    const rehearsal = await rehearse(host, moveTo(wanted, 'default'), validate)
+    return { ...rehearsal, stored: moveTo(rehearsal.stored, wanted.metadata.namespace!) }
+  } catch (error) {
+    if (!(error instanceof StatusError) || violatesSchema(error)) throw error
+    return { object: wanted, stored: wanted, secrets: [] }
+  }
+}
+
+const moveTo = (object: VirtualCluster, namespace: string): VirtualCluster => ({
+  ...object,
+  metadata: { ...object.metadata, namespace },
+})
+
+const isNamespaceMissing = (error: unknown): boolean =>
+  error instanceof StatusError && error.code === 404 && error.status.details?.kind === 'namespaces'
+
+/** The denial of an admission policy has the reason Invalid too, but names no field. */
+const violatesSchema = (error: StatusError): boolean =>
+  parseUnknownFields(error).length > 0 ||
+  (error.reason === 'Invalid' && (error.status.details?.causes ?? []).some(({ field }) => Boolean(field)))
 
 /** Like {@link createOnHost}, for the spec of a backup, which stays as it was saved. */
 export async function recreateOnHost(host: Host, object: VirtualCluster, seconds: number): Promise<void> {
@@ -90,13 +160,15 @@ async function retryUntil<T>(host: Host, until: number, run: (again: boolean) =>
   }
 }
 
-/** Creates a namespace if it is missing and the user may create it. */
-export async function ensureNamespace({ client }: Pick<Host, 'client'>, name: string): Promise<void> {
+/** Creates a namespace if it is missing and the user may create it. Returns whether it has. */
+export async function ensureNamespace({ client }: Pick<Host, 'client'>, name: string): Promise<boolean> {
   try {
     await client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+    return true
   } catch (error) {
     // A user who may not create namespaces may still have access to this one.
     if (!isReason(error, 'AlreadyExists') && !isReason(error, 'Forbidden')) throw error
+    return false
   }
 }
 
@@ -131,24 +203,22 @@ async function createOnce({ client }: Host, object: VirtualCluster, again: boole
 /** The host validates nothing in a namespace that does not exist, which the real command would create. */
 export class MissingNamespaceError extends CliError {}
 
-/** The manager's checks are loaded only for a dry run. @throws PredictedFailureError, StatusError */
-export async function checkDryRun(host: Host, stored: VirtualCluster, change: Change): Promise<void> {
-  const { checkPrediction } = await import('./prediction.ts')
-  await checkPrediction(host, stored, change)
+/** Runs the manager's checks, which are loaded only here. @throws PredictedFailureError; in a dry run also StatusError */
+export async function checkChange(host: Host, stored: VirtualCluster, change: Change, dryRun: boolean): Promise<void> {
+  const { checkBeforeWrite, checkPrediction } = await import('./prediction.ts')
+  await (dryRun ? checkPrediction : checkBeforeWrite)(host, stored, change)
 }
 
 /** Returns the new object as the host would store it. @throws StatusError, CliError */
 export async function validateOnHost(host: Host, object: VirtualCluster): Promise<VirtualCluster> {
   const namespace = object.metadata.namespace!
   try {
-    const plan = await planInitSecret(host, object, (one) => postCluster(host, one, true))
-    const stored = await postCluster(host, plan.object, true).catch(explainSize(plan))
-    await checkDryRun(host, stored, { secrets: plan.secrets })
+    const { stored, ...plan } = await rehearse(host, object, (one) => postCluster(host, one, true))
+    await checkChange(host, stored, { secrets: plan.secrets }, true)
     reportInitSecret(host, plan, true)
     return stored
   } catch (error) {
-    if (!(error instanceof StatusError) || error.code !== 404 || error.status.details?.kind !== 'namespaces')
-      throw error
+    if (!isNamespaceMissing(error)) throw error
     throw new MissingNamespaceError(
       `the host cannot validate virtual cluster "${object.metadata.name!}": namespace "${namespace}" does not exist`,
       exitCodes.failed,

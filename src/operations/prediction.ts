@@ -1,4 +1,4 @@
-/** Predicts whether the manager rejects a VirtualCluster that the host accepts. Every dry run on a host ends here. */
+/** Predicts whether the manager rejects a VirtualCluster that the host accepts. Every dry run on a host ends here, and so does the check before a write. */
 import type { Client } from '../client/contract.ts'
 import { ignoreNotFound } from '../client/errors.ts'
 import { resources } from '../client/resources.ts'
@@ -10,7 +10,7 @@ import { shortenMessage } from '../manager/api/conditions.ts'
 import { getEffectiveSpec, selectCreationFields } from '../manager/api/effective-spec.ts'
 import { InvalidSpecError } from '../manager/api/errors.ts'
 import { hasPhase } from '../manager/api/readiness.ts'
-import type { AppliedClass, ClassDefaults, VirtualCluster, VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
+import { STATE_ANNOTATION, type AppliedClass, type ClassDefaults, type VirtualCluster, type VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
 import { getNamespaceSelector } from '../manager/controller/classes/catalog.ts'
 import { keepValues } from '../manager/controller/classes/held-fields.ts'
 import { explainUnusableClass, findClassProblem } from '../manager/controller/classes/validation.ts'
@@ -28,7 +28,7 @@ import {
 import type { Change } from './dry-run/init.ts'
 import { References } from './dry-run/references.ts'
 import { CliError } from './errors.ts'
-import { listActiveLeases } from './manager-liveness.ts'
+import { isNamespaceUnserved, listActiveLeases } from './manager-liveness.ts'
 import type { Host } from './virtual-clusters.ts'
 
 /** The real command would fail. Any other error of a prediction means that the host could not be read. */
@@ -42,34 +42,94 @@ export interface ClassInForce {
 const createFailure = ({ metadata }: VirtualCluster, problem: string): PredictedFailureError =>
   new PredictedFailureError(`virtual cluster "${metadata.name!}" would fail: ${shortenMessage(problem)}`)
 
-/** Runs a check, and returns undefined if the user may not read what the check needs. */
+/** Runs a check, and returns undefined if it cannot read what it needs. */
 type Attempt = <T>(subject: string, check: () => Promise<T>) => Promise<T | undefined>
 
-/** Warns about what the user may not read. @throws PredictedFailureError, StatusError, ConnectionError */
-export async function checkPrediction(host: Host, object: VirtualCluster, change: Change): Promise<void> {
-  const attempt: Attempt = (subject, check) =>
+/** @param onUnchecked gets each error that says nothing about the spec */
+const createAttempt =
+  (object: VirtualCluster, onUnchecked: (subject: string, error: unknown) => void): Attempt =>
+  (subject, check) =>
     check().catch((error: unknown) => {
       if (error instanceof InvalidSpecError || error instanceof InitError) throw createFailure(object, error.message)
-      if (!isReason(error, 'Forbidden')) throw error
-      host.notify(`warning: ${subject} is not checked: ${(error as Error).message}`)
+      if (error instanceof PredictedFailureError) throw error
+      onUnchecked(subject, error)
       return undefined
     })
+
+/** The check of a dry run, which warns about what the user may not read. @throws PredictedFailureError, StatusError, ConnectionError */
+export async function checkPrediction(host: Host, object: VirtualCluster, change: Change): Promise<void> {
+  const attempt = createAttempt(object, (subject, error) => {
+    if (!isReason(error, 'Forbidden')) throw error
+    host.notify(`warning: ${subject} is not checked: ${(error as Error).message}`)
+  })
+  await runChecks(
+    host,
+    object,
+    change,
+    attempt,
+    await attempt('the class', () => predictWithClass(host.client, object)),
+  )
+}
+
+/**
+ * The same checks before a write. They report only a definite failure, because the manager checks the rest afterwards.
+ * @throws PredictedFailureError
+ */
+export async function checkBeforeWrite(host: Host, object: VirtualCluster, change: Change): Promise<void> {
+  const quiet = { ...host, notify: () => undefined }
+  const attempt = createAttempt(object, () => undefined)
+  try {
+    const wanted = await attempt('the class', () => predictWithClass(host.client, object))
+    await runChecks(quiet, object, { ...change, needsCertainty: true }, attempt, chooseCheckedSpec(object, wanted))
+  } catch (error) {
+    if (!(error instanceof PredictedFailureError)) throw error
+    const isInvalid = change.existing?.status?.conditions?.some(
+      ({ type, status }) => type === 'SpecValid' && status === 'False',
+    )
+    const advice = ' The stored spec is invalid too, so correct it in the same upgrade; the value null removes a field.'
+    throw new PredictedFailureError(error.message, error.code, `Nothing was changed.${isInvalid ? advice : ''}`)
+  }
+}
+
+/** A cluster keeps the version of its class that is in force if the current one does not fit. Any user can read that version. */
+function chooseCheckedSpec(
+  object: VirtualCluster,
+  wanted: VirtualClusterSpec | undefined,
+): VirtualClusterSpec | undefined {
+  const inForce = object.status?.class?.name
+  if (inForce === undefined || inForce !== (object.spec.className ?? inForce)) return wanted
+  const fits = wanted !== undefined && predictSpecProblem({ ...object, spec: wanted }, Date.now()) === undefined
+  return fits ? wanted : getEffectiveSpec(object)
+}
+
+/** @param spec the effective spec, unless the class cannot be read */
+async function runChecks(
+  host: Host,
+  object: VirtualCluster,
+  change: Change,
+  attempt: Attempt,
+  spec: VirtualClusterSpec | undefined,
+): Promise<void> {
   const { client } = host
   const isNew = !hasPhase(object)
-  // A named class may supply the fields that these need.
+  // A class may supply the fields that these need, and a new cluster may get the default class.
   const { expose: _expose, serviceCIDR: _range, kubernetes: _kubernetes, ...independent } = object.spec
-  const spec = await attempt('the class', () => predictWithClass(client, object))
-  const isComplete = spec !== undefined || (object.spec.className ?? '') === ''
+  const { className = isNew ? undefined : '' } = object.spec
+  const isComplete = spec !== undefined || className === ''
   const effective = { ...object, spec: spec ?? (isComplete ? object.spec : independent) }
+  // Without `spec.kubernetes`, the version in the status would look like a move to the own API server.
+  const { status: _status, ...unstarted } = effective
   printAuditWarning(host, object, effective.spec)
   const facts = await readFacts(client, effective, attempt)
-  checkSpec(object, effective.spec, isComplete ? facts : { ...facts, capabilities: undefined })
+  if (isComplete) checkSpec(object, effective.spec, facts)
+  else checkSpec(unstarted, independent, { ...facts, capabilities: undefined })
   if (facts.capabilities === undefined) {
     const problem = predictSpecProblem(effective, Date.now(), { capabilities: { sandbox: false, nodeServices: false } })
     if (problem !== undefined)
       host.notify(`warning: the manager's options cannot be read, and their defaults would cause a failure: ${problem}`)
   }
-  if (isNew && effective.spec.from !== undefined) {
+  // A VirtualCluster that names its data continues with it, and copies nothing.
+  if (isNew && effective.spec.from !== undefined && object.metadata.annotations?.[STATE_ANNOTATION] === undefined) {
     await attempt('spec.from', () => checkSource(client, effective))
     await attempt('the admission policy for forks', () => checkForkPolicy(client, effective))
   }
@@ -107,7 +167,7 @@ async function readFacts(host: Client, object: VirtualCluster, attempt: Attempt)
   const namespace = object.metadata.namespace!
   const managers = (await listActiveLeases(host)).map(readCapabilities)
   const responsible = managers.filter((one) => one?.namespaces?.includes(namespace) !== false)
-  if (managers.length > 0 && responsible.length === 0)
+  if (managers.length > 0 && responsible.length === 0 && (await isNamespaceUnserved(host, namespace)))
     throw createFailure(object, `no manager serves the namespace "${namespace}"; select another one with -n`)
   const text =
     authenticationFrom &&

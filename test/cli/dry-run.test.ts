@@ -1,11 +1,12 @@
-/** Runs each input through the server dry run and through the real creation or upgrade, and compares the outcomes. */
+/** Runs each input through the server dry run, the check before a write and the manager, and compares the outcomes. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import { checkWaiting } from '../../src/operations/dry-run/waiting.ts'
-import { createOnHost, validateOnHost } from '../../src/operations/new-cluster.ts'
+import { createInitSecret, explainSize, planInitSecret } from '../../src/operations/init-secret.ts'
+import { checkCreation, postCluster, validateOnHost } from '../../src/operations/new-cluster.ts'
 import { waitUntilRunning } from '../../src/operations/readiness.ts'
 import { upgradeOnHost } from '../../src/operations/upgrade.ts'
 import { asAccount } from '../support/account.ts'
@@ -58,13 +59,21 @@ const readOutcome = (promise) =>
     ({ message }) => message,
   )
 
+/** Stores a VirtualCluster without the client's checks, so that the outcome is the host's and the manager's. */
+async function createUnchecked(user, wanted) {
+  const plan = await planInitSecret(user, wanted, (one) => postCluster(user, one, true))
+  const created = await postCluster(user, plan.object, false).catch(explainSize(plan))
+  for (const secret of plan.secrets) await createInitSecret(user, secret, created)
+}
+
 async function compare(name, spec, expected, user = connect(cluster.kubeconfig)) {
   const object = build(name, spec)
   const predicted = await readOutcome(checkWaiting(user, object).then(() => validateOnHost(user, object)))
+  assert.match(await readOutcome(checkCreation(user, object)), expected)
   const real = await readOutcome(
-    createOnHost(user, object, 60).then(() => waitUntilRunning(user, { ...at, name, seconds: 120 })),
+    createUnchecked(user, object).then(() => waitUntilRunning(user, { ...at, name, seconds: 120 })),
   )
-  assert.match(real, expected, `the real command: ${real}`)
+  assert.match(real, expected, `the manager: ${real}`)
   assert.match(predicted, expected, `the dry run: ${predicted} ${user.lines.join()}`)
   // The manager would retry a failed cluster during the other tests.
   if (name !== 'source') await client.delete(resources.virtualclusters, name, at).catch(() => undefined)
@@ -139,6 +148,17 @@ for (const [name, spec, expected] of [
 ] as const)
   test(`the dry run and the creation agree on ${name}`, { skip }, () => compare(name, spec, expected))
 
+test('an upgrade rejects a broken chart, but not one that needs the objects of its cluster', { skip }, async () => {
+  const user = connect(cluster.kubeconfig)
+  await using tenant = await createVirtualCluster({ host: cluster, name: 'looked-up' })
+  await tenant.client.create(resources.namespaces, { metadata: { name: 'own' } })
+  const upgrade = (text) =>
+    upgradeOnHost(user, build('looked-up', withChart({ 'templates/a.yaml': text })), { dryRun: false, seconds: 60 })
+  await assert.rejects(upgrade('{{ end }}'), /would fail: .*unexpected/)
+  const { object } = await upgrade('{{ if not (lookup "v1" "Namespace" "" "own") }}{{ fail "missing" }}{{ end }}')
+  await waitUntilRunning(user, { ...object.metadata, seconds: 120 })
+})
+
 const ALL_VERBS = ['get', 'list', 'watch', 'create', 'patch']
 for (const [name, verbs, spec, expected] of [
   ['valid-user', ALL_VERBS, withManifests(format('ConfigMap')), /^success/],
@@ -176,5 +196,7 @@ test('the dry run and the upgrade agree, also on an object whose namespace only 
     const wait = ({ object: { metadata } }) => waitUntilRunning(user, { ...metadata, seconds: 120 })
     assert.match(await readOutcome(upgrade(true)), expected)
     assert.match(await readOutcome(upgrade(false).then(wait)), expected)
+    const patched = client.patch(resources.virtualclusters, 'existing', { type: 'merge', body: { spec } }, at)
+    assert.match(await readOutcome(patched.then((object) => wait({ object }))), expected)
   }
 })

@@ -11,6 +11,7 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import * as library from '../../src/index.ts'
 import { asAccount } from '../support/account.ts'
+import { packageChart } from '../support/charts.ts'
 import { eventually } from '../support/eventually.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
@@ -152,7 +153,7 @@ test('an upgrade keeps a stored Secret for the same content, and deletes it with
   // What `tenantry create` has stored. Never adapt it to a change.
   const name = 'stored-init-0a1b2c3d4e'
   const data = { 'manifest-0': btoa(init.manifests[0].inline), 'values-0': 'cGluOiAxMjM0' }
-  const chart = { name: 'db', archive: 'H4sI' }
+  const chart = { name: 'db', archive: packageChart().toString('base64') }
   const stored = {
     manifests: [{ secretKeyRef: { name, key: 'manifest-0' } }],
     charts: [{ ...chart, valuesFrom: { secretKeyRef: { name, key: 'values-0' } } }],

@@ -340,7 +340,9 @@ describe('tenantry fork', () => {
     await host.client.delete(resources.validatingadmissionpolicybindings, 'tenantry-fork')
     const { code, stderr } = await run('fork source unchecked')
     assert.equal(code, 1)
-    assert.match(stderr, /tenantry-fork.* is missing or changed[^]*The fork was deleted/)
+    assert.match(stderr, /tenantry-fork.* is missing or changed[^]*Nothing was changed/)
+    await host.create('unchecked', { spec: { from: { name: 'source' } } })
+    assert.match(readyOf(await host.phase('unchecked', 'Failed')).message, /tenantry-fork.* is missing or changed/)
   })
 })
 

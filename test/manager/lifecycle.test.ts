@@ -10,6 +10,7 @@ import { at, deploy, ManagedHost, running, web } from '../support/managers.ts'
 import { readCondition, stopSyncByQuarantine, waitForReason } from '../support/quarantine.ts'
 import { readConnection, send } from '../support/sleep.ts'
 import { Tenantry } from '../support/tenantry.ts'
+import { waitUntilForked } from '../../src/operations/fork.ts'
 import { createTicket } from '../../src/operations/backup/client.ts'
 
 const MAPS = '/api/v1/namespaces/default/configmaps'
@@ -71,7 +72,13 @@ test('a paused fork with an invalid spec is rejected like a running one', async 
     'fork source invalid --paused --set sleep.schedule=@daily --set sleep.timeZone=Europe/Berln',
   )
   assert.equal(code, 1)
-  assert.match(stderr, /spec\.sleep\.timeZone[^]*The fork was deleted/)
+  assert.match(stderr, /spec\.sleep\.timeZone[^]*Nothing was changed/)
+  const spec = { from: { name: 'source' }, paused: true, sleep: { schedule: '@daily', timeZone: 'Europe/Berln' } }
+  const user = { client: host.client, again: String, notify() {} }
+  await assert.rejects(waitUntilForked(user, await host.create('invalid', { spec }), 60), {
+    message: /spec\.sleep\.timeZone/,
+    hint: 'The fork was deleted.',
+  })
 })
 
 test('a quarantined cluster is not forked, and its resume says that no pod starts', async () => {

@@ -5,7 +5,7 @@ import { readManifest } from '../cluster-manifest.ts'
 import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
 import { hostOptions, outputOption, readSeconds, readString, type Command } from '../command.ts'
 import { printStored, runClientDryRun, runServerDryRun } from '../dry-run.ts'
-import { checkWaiting } from '../../operations/dry-run/waiting.ts'
+import { checkMayWait, checkWaiting } from '../../operations/dry-run/waiting.ts'
 import { exitCodes } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
 import { printAuditWarning } from '../../operations/audit-notes.ts'
@@ -187,6 +187,7 @@ export const command: Command = {
         }
         return exitCodes.ok
       }
+      if (wait) await checkMayWait(host, object)
       if (isUpgrade) upgrade = await createOrUpgrade(host, object, options)
       else await createOnHost(host, recordKeys(object), timeout)
     } catch (error) {

@@ -2,6 +2,7 @@ import { markOwnFields, selectOwnSpec } from '../../manager/api/effective-spec.t
 import { selectInheritedFields } from '../../manager/api/fork.ts'
 import { revertUnappliedEdits } from '../../manager/api/spec-in-force.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { checkMayWait } from '../../operations/dry-run/waiting.ts'
 import { waitUntilForked } from '../../operations/fork.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
@@ -62,6 +63,7 @@ export const command: Command = {
     const { host, namespace } = target
     const source = await getSource(host, namespace, sourceWord)
     const object = buildFork(input, source, namespace)
+    if (input.options['no-wait'] !== true) await checkMayWait(host, object)
     await createOnHost(host, object, seconds).catch((error: unknown) => {
       throw explainRejection(error, host, object)
     })

@@ -9,7 +9,7 @@ import { isImporting } from '../../manager/api/import.ts'
 import { MAX_REFERENCED_BYTES, REFERENCES_TOO_LARGE, type InitSpec } from '../../manager/api/init.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { InitError, resolveContent, type ChartEntry } from '../../manager/init/content.ts'
-import { inspectArchive } from '../init-sources/chart.ts'
+import { dependsOnCluster, inspectArchive } from '../init-sources/chart.ts'
 import type { Host } from '../virtual-clusters.ts'
 import { References } from './references.ts'
 import { rehearseContent } from './rehearsal.ts'
@@ -20,11 +20,13 @@ export interface Change {
   readonly secrets: readonly KubeObject[]
   /** The VirtualCluster before an upgrade. */
   readonly existing?: VirtualCluster
+  /** Leaves out the charts whose failure in an empty cluster would prove nothing. @default false */
+  readonly needsCertainty?: boolean
 }
 
 /** The rehearsal has no running pods, other address ranges than the host, and none of the host's classes. */
 const DEPENDS_ON_HOST =
-  /calling webhook|InternalError|clusterIP|nodePort|no PriorityClass|RuntimeClass|Helm (needs|takes|did not)|helm is not on/
+  /calling webhook|InternalError|clusterIP|nodePort|no PriorityClass|RuntimeClass|Helm (needs|takes|did not)|helm is not on|unknown flag/
 /** An object may only add fields to an existing one, or need a namespace that exists. */
 const DEPENDS_ON_CONTENT = /not found|Required value/
 const MISSING_KIND = /has no kind (\S+) in (\S+)|no matches for kind "(\S+)" in version "(\S+)"/
@@ -33,7 +35,7 @@ const MISSING_KIND = /has no kind (\S+) in (\S+)|no matches for kind "(\S+)" in 
 export async function checkInitContent(
   host: Host,
   object: VirtualCluster,
-  { secrets, existing }: Change,
+  { secrets, existing, needsCertainty = false }: Change,
 ): Promise<void> {
   const { init, from, kubernetes } = object.spec
   const isApplied = existing?.status?.conditions?.some(
@@ -56,10 +58,18 @@ export async function checkInitContent(
     if (from === undefined || existing !== undefined) throw new InitError(`${field}: ${problem}`)
     warn(`${field} fails unless the source of the fork has applied it: ${problem}`)
   }
-  const charts = content.charts.filter(({ spec }) => spec.archive !== undefined)
-  for (const { field } of content.charts.filter((chart) => !charts.includes(chart)))
+  // An import installs no chart whose release it has copied.
+  const archived = needsCertainty && isImporting(object) ? [] : content.charts.filter(({ spec }) => spec.archive !== undefined)
+  for (const { field } of content.charts.filter((chart) => !archived.includes(chart)))
     warn(`${field} is not checked, because the host downloads the chart`)
-  const runsPods = charts.map(mayRunPods).includes(true)
+  const runsPods = archived.map(mayRunPods).includes(true)
+  const hasOtherContent =
+    (existing ?? from ?? kubernetes?.version) !== undefined ||
+    isImporting(object) ||
+    runsPods ||
+    archived.length < content.charts.length
+  const isUnpredictable = ({ spec }: ChartEntry): boolean => dependsOnCluster(Buffer.from(spec.archive!, 'base64'))
+  const charts = needsCertainty && hasOtherContent ? archived.filter((chart) => !isUnpredictable(chart)) : archived
   const failure = await rehearseContent({ ...content, charts, missing: [] })
   if (failure === undefined) {
     if ((existing ?? from) !== undefined)
@@ -70,11 +80,6 @@ export async function checkInitContent(
       )
     return
   }
-  const hasOtherContent =
-    (existing ?? from ?? kubernetes?.version) !== undefined ||
-    isImporting(object) ||
-    runsPods ||
-    charts.length < content.charts.length
   const [kind, apiVersion] = MISSING_KIND.exec(failure)?.slice(1).filter(Boolean) ?? []
   const isUncertain =
     kind === undefined

@@ -15,6 +15,10 @@ export interface Chart {
 /** @throws Error */
 export const inspectArchive = (archive: Buffer): Chart => inspectChart(unpackChart(archive))
 
+/** Whether a chart may render differently in a cluster with other objects, kinds, releases or another version. @throws Error */
+export const dependsOnCluster = (archive: Buffer): boolean =>
+  contains(unpackChart(archive), /\blookup\b|\.Capabilities|\.Release\.(Is|Revision)|^kubeVersion:/m)
+
 /** @param files by their path in the chart's folder @throws Error */
 export function inspectChart(files: Files): Chart {
   const metadata = readYaml(files, CHART_FILE)
@@ -55,9 +59,11 @@ function listSubcharts(files: Files): Files[] {
   })
 }
 
-const hasHooks = (files: Files): boolean =>
-  files.values().some((content) => /helm\.sh\/hook["']?: *["']?(?![\s"']|test)/.test(content.toString('latin1'))) ||
-  listSubcharts(files).some(hasHooks)
+const hasHooks = (files: Files): boolean => contains(files, /helm\.sh\/hook["']?: *["']?(?![\s"']|test)/)
+
+const contains = (files: Files, pattern: RegExp): boolean =>
+  files.values().some((content) => pattern.test(content.toString('latin1'))) ||
+  listSubcharts(files).some((subchart) => contains(subchart, pattern))
 
 function readYaml(files: Files, path: string): Readonly<Record<string, unknown>> {
   try {
