@@ -1,13 +1,15 @@
-/** Certificate renewal in a dedicated control plane that runs for nine simulated years. */
+/** Certificate renewal after nine simulated years, and after a correction of the clock. */
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { fileURLToPath } from 'node:url'
 import { test } from 'node:test'
+import { systemClock } from '../../src/client/clock.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import { KUBECONFIG_KEY, type VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { at, ManagedHost } from '../support/managers.ts'
 import { findChildByTitle } from '../support/process-title.ts'
 
 test('the kubeconfig of a dedicated control plane is renewed while it runs, and earlier copies keep working', async () => {
@@ -56,4 +58,40 @@ test('the kubeconfig of a dedicated control plane is renewed while it runs, and 
   // The manager keeps working with it, too.
   const manager = await host.manager()
   await manager.controlPlane(uid!)!.admin.get(resources.namespaces, 'default')
+})
+
+test('certificates from a clock that was far ahead are repaired once it is right, with or without a restart', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const host = cleanup.use(await ManagedHost.start())
+  const readKubeconfig = async () =>
+    parseKubeconfig(atob((await host.client.get(resources.secrets, 'a-kubeconfig', at)).data[KUBECONFIG_KEY]))
+  const waitForCertificate = (isAhead: boolean) =>
+    eventually('the certificate follows the clock', async () => {
+      const connection = await readKubeconfig()
+      return new X509Certificate(connection.clientCertificate!).validFromDate > new Date() === isAhead && connection
+    })
+  const connect = async (connection) =>
+    cleanup.adopt(new HttpsClient(connection), (one) => one.close()).get(resources.namespaces, 'default')
+  let aheadMs = 0
+  const clock = { ...systemClock, now: () => Date.now() + aheadMs }
+  let running = await host.manager('one', { clock })
+  cleanup.defer(() => running[Symbol.asyncDispose]())
+  const setClock = async (years: number, restarts: boolean) => {
+    if (restarts) await running[Symbol.asyncDispose]()
+    aheadMs = years * 365 * 86_400_000
+    if (restarts) running = await host.manager('one', { clock })
+    else await running.runtime.maintenance.runDue(clock.now())
+  }
+  await host.create('a')
+  await host.phase('a', 'Running')
+  const original = await readKubeconfig()
+  await connect(original)
+  for (const restarts of [true, false]) {
+    await setClock(9, true)
+    await waitForCertificate(true)
+    await setClock(0, restarts)
+    const repaired = await waitForCertificate(false)
+    await connect(repaired)
+    await connect({ ...original, server: repaired.server })
+  }
 })

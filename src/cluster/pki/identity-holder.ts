@@ -2,7 +2,7 @@
 import type { Range, Write } from '../../store/contract.ts'
 import {
   createIssuerKey,
-  getRenewalTime,
+  getUsablePeriod,
   readIdentity,
   readNewIdentity,
   renewIdentity,
@@ -12,6 +12,7 @@ import {
   type ClusterIdentity,
   type IdentityOptions,
   type NewIdentity,
+  type UsablePeriod,
 } from './identity.ts'
 
 export interface IdentityHolderOptions {
@@ -46,7 +47,7 @@ export class IdentityHolder {
   names: readonly string[]
   readonly #options: IdentityHolderOptions
   #identity!: NewIdentity
-  #renewalDue: number | undefined
+  #usablePeriod: UsablePeriod | undefined
 
   constructor(options: IdentityHolderOptions, names: readonly string[]) {
     this.#options = options
@@ -64,7 +65,8 @@ export class IdentityHolder {
 
   /** When the certificates must be renewed, in milliseconds since the epoch. */
   get renewalDue(): number {
-    return (this.#renewalDue ??= getRenewalTime(this.#identity))
+    const { start, end } = (this.#usablePeriod ??= getUsablePeriod(this.#identity))
+    return this.#options.now() < start ? 0 : end
   }
 
   /** Whether the serving certificate of a used cluster lacks one of the names. */
@@ -86,6 +88,7 @@ export class IdentityHolder {
   complete(range: Range): boolean {
     const { identity, changed } = readIdentity(range, this.#buildNaming())
     this.#identity = identity
+    if (changed) this.#usablePeriod = undefined
     return changed
   }
 
@@ -93,7 +96,9 @@ export class IdentityHolder {
   applyNames(): boolean {
     const before = this.used
     this.#identity = withNames(before, this.#buildNaming())
-    return this.#identity !== before
+    if (this.#identity === before) return false
+    this.#usablePeriod = undefined
+    return true
   }
 
   setIssuerKey(issuerKey: string): void {
@@ -104,7 +109,7 @@ export class IdentityHolder {
   async renew(publish: () => Promise<void>): Promise<void> {
     this.#identity = renewIdentity(this.used, this.#buildNaming(this.used.server.addresses))
     await publish()
-    this.#renewalDue = undefined
+    this.#usablePeriod = undefined
   }
 
   /** Writes the identity and `more` in one transaction. */

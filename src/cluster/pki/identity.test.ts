@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { isSignedBy, parseToken } from '../../apiserver/authn/jwt.ts'
 import { subjectOf } from '../../machinery/pki/certificate.ts'
 import { memoryStore } from '../../store/memory.ts'
-import { checkKubeconfigToken } from '../authentication/kubeconfig-tokens.ts'
+import { checkKubeconfigToken, issueAdminToken } from '../authentication/kubeconfig-tokens.ts'
 import {
   checkIdentity,
   createClientCertificates,
@@ -13,6 +13,7 @@ import {
   loadIssuerKey,
   readIdentity,
   rotateAdmin,
+  withNames,
   writeIdentity,
 } from './identity.ts'
 
@@ -57,6 +58,32 @@ test('certificates are renewed years before they expire, and the previous ones s
   assert.equal(identity.serviceAccountKey, old.serviceAccountKey)
   await writeIdentity(range, identity)
   assert.equal(at(9).changed, false)
+})
+
+test('readIdentity repairs each certificate that a clock far ahead has issued, and earlier tokens stay valid', async () => {
+  const now = Date.UTC(2030, 0)
+  const options = { name: 'a', addresses: ['127.0.0.1'], now }
+  const ahead = { ...options, now: now + 8.5 * YEAR }
+  const range = await memoryStore().open('a')
+  const { identity: first } = readIdentity(range, options)
+  await writeIdentity(range, first)
+  const rotated = rotateAdmin(first, '1', ahead.now)
+  for (const [damaged, { admin }] of [
+    [readIdentity(range, ahead).identity, first],
+    [withNames(first, { ...ahead, addresses: ['a.example'] }), first],
+    [{ ...first, frontProxy: readIdentity(range, ahead).identity.frontProxy }, first],
+    [rotated, rotated],
+  ]) {
+    await writeIdentity(range, damaged)
+    const { identity, changed } = readIdentity(range, options)
+    assert.equal(changed, true)
+    checkIdentity(identity)
+    for (const { certificate } of [identity.ca, identity.server, identity.admin, identity.frontProxy.ca])
+      assert.ok(new X509Certificate(certificate).validFromDate.getTime() < now)
+    assert.ok(checkKubeconfigToken(issueAdminToken(admin.key), { identity, grants: [] }, now).user)
+    await writeIdentity(range, identity)
+    assert.equal(readIdentity(range, options).changed, false)
+  }
 })
 
 test('a stored issuer key survives a renewal and verifies its earlier tokens', async () => {

@@ -11,10 +11,12 @@ import {
   issueCertificate,
   loadCa,
   periodIn,
+  reissueCertificate,
   renewCa,
   subjectOf,
   type Ca,
   type Issued,
+  type Leaf,
 } from '../../machinery/pki/certificate.ts'
 import { newKeyPair } from '../../machinery/pki/key-pair.ts'
 import { derOf } from '../../machinery/pki/pem.ts'
@@ -70,8 +72,8 @@ const RENEW_BEFORE_MS = 2 * 365 * 24 * 3_600_000
 
 /**
  * Reads or creates the identity of a keyspace. The serving certificate is reissued if it lacks one of the addresses.
- * Certificates that expire within two years are renewed with the same CA keys, so existing kubeconfigs work until they
- * expire.
+ * Certificates that expire within two years, or are not valid yet, are renewed with the same CA keys, so existing
+ * kubeconfigs work until they expire.
  */
 export function readIdentity(
   range: Range,
@@ -80,7 +82,7 @@ export function readIdentity(
   const entry = range.latest(IDENTITY_KEY)
   const stored: Stored = entry === undefined ? create(options) : (parseJson(entry.bytes.toString('utf8')) as Stored)
   const whole = complete(stored, options)
-  if (getRenewalTime(stored) <= options.now) return { identity: renewIdentity(whole, options), changed: true }
+  if (isRenewalDue(stored, options.now)) return { identity: renewIdentity(whole, options), changed: true }
   const identity = withNames(whole, options)
   return { identity, changed: stored.frontProxy === undefined || identity.server !== stored.server }
 }
@@ -113,17 +115,26 @@ export function readNewIdentity(
   const entry = range.latest(IDENTITY_KEY)
   if (entry === undefined) return range.revision > 1 ? undefined : { identity: create(options), changed: true }
   const identity = parseJson(entry.bytes.toString('utf8')) as Stored
-  return identity.server !== undefined || getRenewalTime(identity) <= options.now
-    ? undefined
-    : { identity, changed: false }
+  return identity.server !== undefined || isRenewalDue(identity, options.now) ? undefined : { identity, changed: false }
 }
 
-/**
- * Returns when the certificates must be renewed, in milliseconds since the epoch. The CA is the oldest and expires
- * first.
- */
-export function getRenewalTime({ ca }: Pick<ClusterIdentity, 'ca'>): number {
-  return periodIn(derOf(ca.certificate)).notAfter - RENEW_BEFORE_MS
+/** The time in which the certificates need no renewal, in milliseconds since the epoch. */
+export interface UsablePeriod {
+  /** In the future if a clock that was far ahead has issued one of the certificates. */
+  readonly start: number
+  readonly end: number
+}
+
+/** The CA is the oldest certificate, and expires first. */
+export function getUsablePeriod({ ca, admin, server, frontProxy: proxy }: Stored): UsablePeriod {
+  const issued = [ca, admin, server, proxy?.ca].filter((one) => one !== undefined)
+  const periods = issued.map(({ certificate }) => periodIn(derOf(certificate)))
+  return { start: Math.max(...periods.map(({ notBefore }) => notBefore)), end: periods[0]!.notAfter - RENEW_BEFORE_MS }
+}
+
+export function isRenewalDue(identity: Stored, now: number): boolean {
+  const { start, end } = getUsablePeriod(identity)
+  return now < start || end <= now
 }
 
 /**
@@ -133,12 +144,17 @@ export function getRenewalTime({ ca }: Pick<ClusterIdentity, 'ca'>): number {
 export function renewIdentity(identity: ClusterIdentity, options: IdentityOptions): ClusterIdentity {
   const ca = renewCa(identity.ca, options)
   const proxies = renewCa(identity.frontProxy.ca, options)
+  const leaf = describeAdmin(options, identity.rotation)
+  // After a correction of the clock, a third key would displace the one from before the error, and end its tokens.
+  const admins =
+    options.now < getUsablePeriod(identity).start
+      ? { admin: reissueCertificate(ca, leaf, identity.admin) }
+      : { admin: issueCertificate(ca, leaf), previousAdmin: identity.admin }
   return {
     ...identity,
     ca: { certificate: ca.certificate, key: ca.key },
     server: issueServerCertificate(ca, options),
-    admin: issueAdminCertificate(ca, options, identity.rotation),
-    previousAdmin: identity.admin,
+    ...admins,
     frontProxy: { ca: { certificate: proxies.certificate, key: proxies.key } },
   }
 }
@@ -147,7 +163,7 @@ export function renewIdentity(identity: ClusterIdentity, options: IdentityOption
 export function rotateAdmin(identity: NewIdentity, version: string | undefined, now: number): NewIdentity {
   if (version === undefined || version === identity.rotation?.version) return identity
   const rotation = { version, group: `tenantry:credentials:${randomBytes(8).toString('hex')}` }
-  return { ...identity, rotation, admin: issueAdminCertificate(loadCa(identity.ca), { now }, rotation) }
+  return { ...identity, rotation, admin: issueCertificate(loadCa(identity.ca), describeAdmin({ now }, rotation)) }
 }
 
 /** Whether a client certificate with these groups is an admin certificate from before the last rotation. */
@@ -200,13 +216,13 @@ function frontProxy({ name, now }: IdentityOptions): ClusterIdentity['frontProxy
   return { ca: { certificate: ca.certificate, key: ca.key } }
 }
 
-function issueAdminCertificate(ca: Ca, { now }: Pick<IdentityOptions, 'now'>, rotation?: Rotation): Issued {
-  return issueCertificate(ca, {
+function describeAdmin({ now }: Pick<IdentityOptions, 'now'>, rotation?: Rotation): Leaf {
+  return {
     commonName: ADMIN_NAME,
     organizations: rotation === undefined ? [ADMIN_GROUP] : [ADMIN_GROUP, rotation.group],
     usage: 'client',
     now,
-  })
+  }
 }
 
 /** The API server's client certificates. Each process issues them on first use. */
@@ -274,7 +290,11 @@ export async function writeIdentity(range: Range, identity: NewIdentity, more: r
 
 function create(options: IdentityOptions): NewIdentity {
   const ca = createCa({ commonName: `${options.name}-ca`, now: options.now })
-  return { ca: { certificate: ca.certificate, key: ca.key }, admin: issueAdminCertificate(ca, options), port: 0 }
+  return {
+    ca: { certificate: ca.certificate, key: ca.key },
+    admin: issueCertificate(ca, describeAdmin(options)),
+    port: 0,
+  }
 }
 
 const DEFAULT_DNS_NAMES = [

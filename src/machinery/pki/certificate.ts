@@ -123,6 +123,12 @@ export function issueCertificate(ca: Ca, leaf: Leaf): Issued {
   return { certificate: pem(signLeaf(ca, leaf, spki)), key }
 }
 
+/** Issues a certificate for the key of an earlier one. */
+export function reissueCertificate(ca: Ca, leaf: Leaf, { key }: Issued): Issued {
+  const spki = createPublicKey(key).export({ type: 'spki', format: 'der' })
+  return { certificate: pem(signLeaf(ca, leaf, spki)), key }
+}
+
 const usesOf = (purpose: string): readonly Buffer[] => [
   // digitalSignature
   extension(OID.keyUsage, true, bitString(Buffer.from([0x80]), 7)),

@@ -1,7 +1,7 @@
 /** The state Asleep: a standby with only the cluster's keys serves its port. */
 import type { Clock } from '../../../client/clock.ts'
 import { toDialAddress } from '../../../cluster/listener.ts'
-import { getRenewalTime, withNames } from '../../../cluster/pki/identity.ts'
+import { isRenewalDue, withNames } from '../../../cluster/pki/identity.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import type { Plan } from '../../lifecycle/plan.ts'
 import type { Outcome } from '../../lifecycle/status.ts'
@@ -93,7 +93,7 @@ export async function openStandby(
   const host = toDialAddress(context.address)
   const naming = { name: owner.name, addresses: [host, ...listHostNames(context, addresses)], now: context.now() }
   const stored = runtime.standby?.identity ?? (await context.storage.readIdentity(runtime.id, naming))
-  if (stored === undefined || getRenewalTime(stored) <= naming.now) return undefined
+  if (stored === undefined || isRenewalDue(stored, naming.now)) return undefined
   const names = [...new Set([...stored.server.addresses, ...naming.addresses])]
   const settings = {
     name: owner.name,

@@ -96,7 +96,7 @@ export async function writeKubeconfig(
     // After a rotation, no earlier copy is valid.
     const isRotated = credentialsVersion !== undefined && credentialsVersion !== object.status?.credentialsVersion
     const previous =
-      old === undefined ? undefined : getPreviousExpiry(Buffer.from(old, 'base64').toString(), direct ?? text)
+      old === undefined ? undefined : getPreviousExpiry(Buffer.from(old, 'base64').toString(), direct ?? text, now)
     const expiry = isRotated ? null : previous
     if (expiry !== undefined) copiesEnd = expiry ?? undefined
     const annotations = expiry !== undefined && { annotations: { [COPIES_END_ANNOTATION]: expiry } }
@@ -106,14 +106,15 @@ export async function writeKubeconfig(
   return copiesEnd !== undefined && Date.parse(copiesEnd) > now ? { name, copiesEnd } : { name }
 }
 
-/** Returns when the old kubeconfig expires: undefined if its certificate is unchanged, null if it is for another cluster. */
-function getPreviousExpiry(old: string, text: string): string | null | undefined {
+/** Returns when the old kubeconfig expires: undefined if its certificate is unchanged or has never been valid, null if it is for another cluster. */
+function getPreviousExpiry(old: string, text: string, now: number): string | null | undefined {
   try {
     const [before, after] = [parseKubeconfig(old), parseKubeconfig(text)]
     if (before.clientCertificate === after.clientCertificate) return undefined
     const [certificate, ca] = [before.clientCertificate!, before.ca!].map((pem) => new X509Certificate(pem))
     const renewed = new X509Certificate(after.ca!).publicKey
     if (!ca!.publicKey.equals(renewed)) return null
+    if (now < certificate!.validFromDate.getTime()) return undefined
     const end = Math.min(certificate!.validToDate.getTime(), ca!.validToDate.getTime())
     return timestamp(end)
   } catch {

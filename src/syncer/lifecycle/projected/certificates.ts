@@ -28,6 +28,8 @@ import type { Pod, Secret } from '../../../machinery/types/generated/kinds.ts'
 const USE_ANNOTATION = `${DOMAIN}/certificate`
 /** The signer's refresh time, in milliseconds since the epoch. */
 const RENEW_ANNOTATION = `${DOMAIN}/certificate-renew`
+/** A day more than the longest lifetime. Only a clock that was far ahead can have set a later refresh time. */
+const MAX_REMAINING_MS = 92 * 86_400_000
 /** A request that is missing from the cache for this long is considered deleted rather than not yet observed. */
 const LOST_REQUEST_MS = 600_000
 
@@ -72,7 +74,8 @@ export class Certificates {
   }
 
   #isStale({ metadata }: KubeObject): boolean {
-    return !(this.#clock.now() < Number(metadata.annotations?.[RENEW_ANNOTATION]))
+    const remainingMs = Number(metadata.annotations?.[RENEW_ANNOTATION]) - this.#clock.now()
+    return !(remainingMs > 0 && remainingMs <= MAX_REMAINING_MS)
   }
 
   async sync(

@@ -39,6 +39,8 @@ const ISSUED_ANNOTATION = 'tenantry.dev/token-issued'
 const NODE_ANNOTATION = 'tenantry.dev/token-node'
 /** A token is renewed after this time at the latest. */
 const MAX_RENEWAL_INTERVAL_MS = 24 * 60 * 60_000
+/** The clock of the replica that has issued a token may be this far ahead. */
+const MAX_CLOCK_SKEW_MS = 5 * 60_000
 /**
  * Tokens with at most this lifetime are renewed at half of it. A new token reaches the container up to 150 s after it is due
  * (60 s until the next scan, 90 s until the kubelet refreshes the volume), and a fifth of the shortest lifetime is only 120 s.
@@ -93,7 +95,9 @@ export class Tokens {
   #isStale({ metadata }: KubeObject): boolean {
     const issued = Number(metadata.annotations?.[ISSUED_ANNOTATION])
     const expires = Number(metadata.annotations?.[EXPIRES_ANNOTATION])
-    return !(this.#now() < computeRenewalTime(issued, expires))
+    const now = this.#now()
+    // A token from a clock that was far ahead is not valid yet.
+    return !(now < computeRenewalTime(issued, expires)) || issued - now > MAX_CLOCK_SKEW_MS
   }
 
   async sync(session: Session, use: TokenUse, ensureNamespace: (namespace: string) => Promise<unknown>): Promise<void> {
