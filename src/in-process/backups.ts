@@ -17,8 +17,9 @@ export async function backupVirtualCluster(cluster: ClusterReference, file: stri
   const object = await readCurrent(cluster)
   await runCommand(cluster.host, async (host) => {
     await using output = await openOutput(resolve(file), { overwrite: true })
-    await saveBackup(host, object, output.stream, TIMEOUT_SECONDS)
+    const report = await saveBackup(host, object, output.stream, TIMEOUT_SECONDS)
     await output.commit()
+    for (const line of report) host.notify(line)
   })
 }
 

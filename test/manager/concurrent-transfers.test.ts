@@ -141,18 +141,16 @@ test('saveBackup explains a download that the manager ends early', async (t) => 
   await assert.rejects(saveBackup(user, await host.get('red'), out, 60), /before the backup was complete/)
 })
 
-test('saveBackup calls the saved spec invalid only if no values in force replace the edit', async (t) => {
+test('saveBackup calls the saved spec invalid only if no values in force replace the edit', async () => {
   await using cleanup = new AsyncDisposableStack()
   const { host, user, patch } = await startCluster(cleanup)
   await patch({ spec: { sleep: { schedule: '99 * * * *' } } })
-  const notify = t.mock.method(user, 'notify')
-  await saveBackup(user, await host.phase('red', 'Failed'), new PassThrough().resume(), 60)
-  assert.match(notify.mock.calls.at(-1).arguments[0], /values in force .*spec\.sleep/)
+  const report = async (one) => (await saveBackup(user, one, new PassThrough().resume(), 60)).at(-1)
+  assert.match(await report(await host.phase('red', 'Failed')), /values in force .*spec\.sleep/)
 
   const object = await host.get('red')
   const status = { ...object.status, unappliedFields: undefined }
-  await saveBackup(user, { ...object, status }, new PassThrough().resume(), 60)
-  assert.match(notify.mock.calls.at(-1).arguments[0], /warning: .* has its invalid spec/)
+  assert.match(await report({ ...object, status }), /warning: .* has its invalid spec/)
 })
 
 test('openOutput without overwrite keeps a file that a concurrent backup has written', async () => {
@@ -242,7 +240,7 @@ test('saveAll waits for only one cluster if no manager is running', async () => 
   await using cleanup = new AsyncDisposableStack()
   const { host, user, stopManager } = await startCluster(cleanup)
   await stopManager()
-  const failed = await saveAll(user, [await host.get('red'), await host.create('blue')], new PassThrough(), 1)
+  const { failed } = await saveAll(user, [await host.get('red'), await host.create('blue')], new PassThrough(), 1)
   assert.match(failed[0].message, /"red".*timed out.*; no manager has renewed its Lease since/)
   assert.match(failed[1].message, /"blue".*: no manager is running$/)
 })
@@ -262,7 +260,7 @@ test('saveAll continues after a timeout while a manager is running', async (t) =
   const { host, user, getPlane } = await startCluster(cleanup)
   t.mock.method(await getPlane(), 'backup', () => new PassThrough())
   const red = await host.get('red')
-  const failed = await saveAll(user, [red, red], new PassThrough(), 1)
+  const { failed } = await saveAll(user, [red, red], new PassThrough(), 1)
   assert.match(failed[1].message, /timed out/)
 })
 

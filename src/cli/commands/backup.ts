@@ -54,6 +54,8 @@ export const command: Command = {
       )
     const file = getOutputFile(input)
     const timeout = readSeconds(input, 'timeout') ?? 60
+    // A reader of the messages that exits early must not end the backup.
+    process.stderr.on('error', () => undefined)
     const scope = readString(input, 'namespace') ? 'namespace' : 'all'
     await using target = await resolveTarget(input, { intent: 'read', selection: { scope } })
     const { host } = target
@@ -68,9 +70,16 @@ export const command: Command = {
     using cleanup = new DisposableStack()
     // Even a part of a backup has private keys.
     if (temporaryFile !== undefined) cleanup.defer(runOnSignal(() => rmSync(temporaryFile, { force: true })))
-    const failed = await saveAll(host, objects, output.stream, timeout)
-    if (failed.length < objects.length) await output.commit({ isComplete: failed.length === 0 })
+    const { saved, failed } = await saveAll(host, objects, output.stream, timeout)
+    if (saved.length > 0) await output.commit({ isComplete: failed.length === 0 })
+    for (const line of saved.flat()) printMessage(line)
     if (failed.length > 0) throw failed.pop()!
+    if (saved.length === 0)
+      throw new CliError(
+        'there is no virtual cluster with data, so no backup was written',
+        all ? exitCodes.notFound : exitCodes.failed,
+        'A virtual cluster gets its data when it first starts.',
+      )
     printMessage(`${file ?? 'the backup'} contains private keys and Secrets; treat it as a secret`)
     return exitCodes.ok
   },

@@ -307,6 +307,12 @@ export const RESTORING_ANNOTATION = 'tenantry.dev/restoring'
 /** The backup that the manager has restored last, as `identifyBackup` names it. A repeated restore of several clusters skips it. */
 export const RESTORED_BACKUP_ANNOTATION = 'tenantry.dev/restored-backup'
 
+/**
+ * The hash of the spec with which a restore has created the VirtualCluster, before the host added its defaults. No client
+ * removes it, so it keeps the cluster from starting without its backup.
+ */
+export const RESTORED_SPEC_ANNOTATION = 'tenantry.dev/restored-spec'
+
 /** The namespace of the installation that an object belongs to. */
 export const INSTALLATION_ANNOTATION = 'tenantry.dev/installation'
 

@@ -5,12 +5,15 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { randomUUID } from 'node:crypto'
 import { ignoreNotFound } from '../../client/errors.ts'
+import type { InformerEvent } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
 import { corruptBackupError, identifyBackup, type BackupHeader, type Origin } from '../../cluster/backup/format.ts'
 import type { Usage } from '../../store/usage.ts'
 import type { ControlPlane } from '../engines/engine.ts'
 import type { StoredStates } from '../engines/stored-states.ts'
+import { hasHadData, isRestoreTarget } from '../api/data-history.ts'
+import { readIncident } from '../api/lifecycle.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import { getDataVersion, resolveServer, validateRestore } from '../api/kubernetes.ts'
 import type { RestoreMarkers } from '../replicas/restore-markers.ts'
@@ -99,6 +102,8 @@ export class Transfers {
   readonly #surroundings: SurroundingsReader
   /** The virtual cluster of each state that this replica is about to restore. Any replica can restore a paused cluster. */
   readonly #uploaded = new Map<StateId, string>()
+  /** The uids of the clusters without data whose wait for a backup the status does not show yet. */
+  readonly #unrecorded = new Set<string>()
   /** The virtual clusters whose scheduled backup is being read. */
   readonly #spooling = new Set<string>()
   /** The uploads and scheduled backups in progress. */
@@ -200,6 +205,23 @@ export class Transfers {
   /** Whether a virtual cluster without a state must wait for a backup. */
   isRestoreRequested(object: VirtualCluster): boolean {
     return parseRequest(object)?.verb === 'restore'
+  }
+
+  /**
+   * Whether a cluster that has never had a state must wait for a backup. Unlike the request, this outlasts the backups and the
+   * failed restores of earlier clients, which replace or remove the annotation.
+   */
+  awaitsBackup(object: VirtualCluster): boolean {
+    return (
+      isRestoreTarget(object) || this.#unrecorded.has(getUid(object)) || readIncident(object.status) === 'Restoring'
+    )
+  }
+
+  /** Must be called for each informer event, because a request may be gone by the time of the first reconciliation. */
+  observe({ type, object }: Pick<InformerEvent<VirtualCluster>, 'type' | 'object'>): void {
+    if (type === 'delete' || hasHadData(object) || readIncident(object.status) !== undefined)
+      this.#unrecorded.delete(getUid(object))
+    else if (this.isRestoreRequested(object)) this.#unrecorded.add(getUid(object))
   }
 
   /** Lists the virtual clusters with a transfer in progress or a backup that is not restored yet. */

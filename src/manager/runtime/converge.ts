@@ -1,6 +1,8 @@
 /** Brings what a runtime holds into the state of a plan. The queue runs one call at a time for each cluster. */
 import { isStoreFull } from '../../store/error.ts'
+import { hasHadData } from '../api/data-history.ts'
 import { InvalidSpecError } from '../api/errors.ts'
+import type { VirtualClusterStatus } from '../api/virtual-cluster.ts'
 import { restoreStopped } from '../backup/stopped-restore.ts'
 import type { Blocker } from '../lifecycle/states.ts'
 import type { Outcome } from '../lifecycle/status.ts'
@@ -101,7 +103,7 @@ async function act(
       return {
         state,
         terminating: await describeStuckPods(context, runtime),
-        fields: { state: await describeStoredState(context.store, object, runtime.id) },
+        fields: { state: await describePausedState(context, current) },
       }
     case 'Asleep':
       return keepAsleep(context, current, settings!)
@@ -112,4 +114,13 @@ async function act(
     case 'Serving':
       return serve(context, current, settings!)
   }
+}
+
+/** An upload that an earlier release has accepted for a paused cluster left no trace in the status, so its loss would go unnoticed. */
+async function describePausedState(
+  { store, volatile }: ReconcileContext,
+  { object, runtime }: Reconciliation,
+): Promise<VirtualClusterStatus['state']> {
+  if (volatile || !runtime.hasCurrentData || hasHadData(object)) return describeStoredState(store, object, runtime.id)
+  return { revision: 0 }
 }

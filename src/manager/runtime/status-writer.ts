@@ -16,10 +16,12 @@ import { withConditions } from '../api/conditions.ts'
 import type { ForkStatus } from '../api/fork.ts'
 import { trimManagedFields } from '../api/informer.ts'
 import type { QuarantineStatus } from '../api/quarantine.ts'
+import { hasPhase } from '../api/readiness.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
 import {
   FINALIZER,
   MANAGER_ANNOTATION,
+  RESTORED_SPEC_ANNOTATION,
   STATE_ANNOTATION,
   type AppliedClass,
   type Condition,
@@ -71,10 +73,13 @@ export class StatusWriter {
     const taken = !take || before === ownership.identity
     const marked = finalizers.includes(FINALIZER)
     if (marked && annotations?.[STATE_ANNOTATION] === id && taken && Object.keys(changes).length === 0) return object
+    // The exported manifest of a restored cluster describes a new cluster, which waits for no backup.
+    const isExported = before !== undefined && !hasPhase(object) && annotations?.[STATE_ANNOTATION] !== id
     const written = await this.#patch(object, {
       resourceVersion,
       annotations: {
         ...changes,
+        ...(isExported && { [RESTORED_SPEC_ANNOTATION]: null }),
         ...(id && { [STATE_ANNOTATION]: id }),
         ...(!taken && { [MANAGER_ANNOTATION]: ownership.identity }),
       },

@@ -7,6 +7,7 @@
  */
 import type { Informer } from '../../client/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
+import { hasHadData } from '../api/data-history.ts'
 import { getUid, toStateId, type ObjectUid, type StateId } from '../api/ids.ts'
 import { identify, type IdentifiedState } from './identify.ts'
 import { followInBatches, type RegistryEntries } from './registry-entries.ts'
@@ -195,7 +196,7 @@ export class StateRegistry {
       reserved,
       recorded: this.#records.get(of)?.id,
       onHost: this.#onHost.get(of) ?? [],
-      ran: (object.status?.endpoint ?? object.status?.state ?? object.status?.fork) !== undefined,
+      ran: hasHadData(object),
       isRecordObsolete: this.#isRecordObsolete(object),
       kept: (id) => this.#hasData(id) && !this.#tombstones.has(id),
       deleted: (id) => this.#deleted.has(id),

@@ -166,11 +166,14 @@ function awaitResponse(outgoing: ReturnType<typeof request>): Promise<IncomingMe
   })
 }
 
+/** The state of the virtual cluster allows no such transfer. */
+export class TransferConflictError extends CliError {}
+
 /** @throws CliError with the manager's message unless the status is 200 */
 async function checkResponse(response: IncomingMessage): Promise<IncomingMessage> {
   if (response.statusCode === 200) return response
   const { message, hint } = (await json(response)) as { message: string; hint?: string }
-  throw new CliError(message, exitCodes.failed, hint)
+  throw new (response.statusCode === 409 ? TransferConflictError : CliError)(message, exitCodes.failed, hint)
 }
 
 /** Returns a hash that proves that this user may read the kubeconfig Secret, or '' if the Secret does not exist yet. */

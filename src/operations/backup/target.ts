@@ -5,7 +5,12 @@ import { digestJson } from '../../machinery/json-digest.ts'
 import { isReason } from '../../machinery/status.ts'
 import { markOwnFields, OWN_FIELDS_ANNOTATION, selectOwnSpec } from '../../manager/api/effective-spec.ts'
 import { listFields, selectFields } from '../../manager/api/fields.ts'
-import { SAVED_STATE_ANNOTATION, TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import {
+  RESTORED_SPEC_ANNOTATION,
+  SAVED_STATE_ANNOTATION,
+  TRANSFER_ANNOTATION,
+  type VirtualCluster,
+} from '../../manager/api/virtual-cluster.ts'
 import { diffObjects, type Difference } from '../../syncer/explain/differences.ts'
 import { CliError, exitCodes, isUnserved } from '../errors.ts'
 import { recreateOnHost } from '../new-cluster.ts'
@@ -19,8 +24,6 @@ import { readIncident } from '../../manager/api/lifecycle.ts'
 import { hasAdoptedState } from '../orphans.ts'
 import { sha256Hex } from '../../manager/backup/server.ts'
 
-/** The hash of the spec with which a restore has created the VirtualCluster, before the host added its defaults. */
-const SPEC_HASH_ANNOTATION = 'tenantry.dev/restored-spec'
 /** The manager writes these into a new VirtualCluster that omits them. */
 const CLASS_SUPPLIED_PATHS = new Set(['className', ...listFields('class', 'creation')].map((field) => `spec.${field}`))
 const NEVER_REPLACES_HINT =
@@ -167,7 +170,7 @@ function checkExistingSpec(host: Host, request: RestoreRequest, existing: Virtua
   const { name, copy, changeSpec } = request
   const wanted = buildVirtualCluster(request).spec
   const actual = selectOwnSpec(existing)
-  const specHash = existing.metadata.annotations?.[SPEC_HASH_ANNOTATION]
+  const specHash = existing.metadata.annotations?.[RESTORED_SPEC_ANNOTATION]
   // The hash of earlier releases depends on the order of keys.
   const isRepeated = [digestJson(wanted), sha256Hex(JSON.stringify(wanted))].includes(specHash ?? '')
   if (isWaiting && isRepeated) return
@@ -234,7 +237,7 @@ function buildVirtualCluster({
       annotations: {
         ...(!copy && { ...annotations, [SAVED_STATE_ANNOTATION]: head.state.id }),
         ...own.annotations,
-        [SPEC_HASH_ANNOTATION]: digestJson(spec),
+        [RESTORED_SPEC_ANNOTATION]: digestJson(spec),
       },
     },
     spec,

@@ -1,7 +1,9 @@
 /** How one process sees the database: the registry, the keyspaces and the uploaded backups. */
 import { join } from 'node:path'
 import { createCa } from '../../../src/machinery/pki/certificate.ts'
+import { isRestoreTarget } from '../../../src/manager/api/data-history.ts'
 import type { StateId } from '../../../src/manager/api/ids.ts'
+import { readIncident } from '../../../src/manager/api/lifecycle.ts'
 import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../../src/manager/api/virtual-cluster.ts'
 import type { EntryListener, RegistryEntries, Update } from '../../../src/manager/state/registry-entries.ts'
 import type { StateRegistry } from '../../../src/manager/state/registry.ts'
@@ -10,7 +12,8 @@ import { CLUSTERS } from './host.ts'
 import { EPOCH_MS } from './loop.ts'
 import type { Process } from './process.ts'
 
-const IDENTITY = { ca: createCa({ commonName: 'model', now: EPOCH_MS }), server: { addresses: ['127.0.0.1'] } }
+const CA = createCa({ commonName: 'model', now: EPOCH_MS })
+const IDENTITY = { ca: CA, admin: CA, server: { ...CA, addresses: ['127.0.0.1'] } }
 const EMPTY_BACKUP = join(import.meta.dirname, 'empty.gz')
 const HEARTBEAT_MS = 500
 const toStateId = (keyspace: string): string => keyspace.split('/')[1]!
@@ -110,6 +113,7 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     listBusyClusters: () => [],
     hasUpload: (id: string) => world.uploads.has(id),
     isRestoreRequested: (object: VirtualCluster) => readRequest(object) !== undefined,
+    awaitsBackup: (object: VirtualCluster) => isRestoreTarget(object) || readIncident(object.status) === 'Restoring',
     getPendingRestore: (id: string) => world.uploads.get(id) && { file: EMPTY_BACKUP, done: () => forget(id) },
     enforceQuarantine: () => undefined,
     async acceptRequest(object: VirtualCluster) {

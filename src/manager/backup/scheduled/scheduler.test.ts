@@ -45,9 +45,9 @@ class World {
     const [namespace, name] = uid.split('/')
     const old = this.objects.get(uid)
     const object = {
-      metadata: { uid, namespace, name },
+      metadata: { uid, namespace, name, annotations: { 'tenantry.dev/state': uid } },
       spec: spec ?? old.spec,
-      status: { phase: 'Running', ...old?.status, ...status },
+      status: { phase: 'Running', endpoint: 'https://a', ...old?.status, ...status },
     }
     this.objects.set(uid, object)
     this.scheduler.observe({ type: 'update', object })
@@ -166,4 +166,21 @@ test('BackupScheduler reports a backup as overdue while it is postponed, hangs o
   storage.resolve()
   await world.advance(1000)
   assert.equal(listReasons(), 'Succeeded,Succeeded,Succeeded,Succeeded')
+})
+
+test('BackupScheduler reports no failure until a cluster has had data', async () => {
+  const world = new World()
+  const conditions = [{ type: 'BackedUp', status: 'False', reason: 'Failed', message: 'of an earlier release' }]
+  for (const phase of ['Paused', 'Failed', 'Waiting'])
+    world.update(`a/${phase}`, { spec: { backup: DAILY }, status: { phase, endpoint: undefined, conditions } })
+  await world.advance(48 * HOUR_MS)
+  assert.deepEqual(world.attempts, [])
+  assert.deepEqual(
+    world.scheduler.listStates().map(({ isFailing }) => isFailing),
+    [false, false, false],
+  )
+  world.update('a/Paused', { status: { dataVersion: 'v1.37.0' } })
+  world.update('a/Waiting', { status: { lifecycle: { incident: 'StateLost' } } })
+  await world.advance(1000)
+  assert.deepEqual(world.attempts, ['a/Paused 03-12T12:00:00', 'a/Waiting 03-12T12:00:00'])
 })

@@ -10,6 +10,7 @@ import { computeBackoffMs } from '../../../machinery/backoff.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { BackupSpec, BackupStatus } from '../../api/backup.ts'
+import { hasNeverHadData } from '../../api/data-history.ts'
 import { getEffectiveSpec } from '../../api/effective-spec.ts'
 import { InvalidSpecError } from '../../api/errors.ts'
 import type { ConditionUpdate } from '../../api/reasons.ts'
@@ -127,7 +128,8 @@ export class BackupScheduler {
     const entry = known ?? { object, backup: {}, report: undefined, failures: 0, dueAt: Infinity, notBefore: 0 }
     this.#entries.set(uid, entry)
     const hasChanged = known === undefined || !equalJson(entry.backup, backup ?? {})
-    const hasMoved = entry.object.status?.phase !== status.phase
+    const hasMoved =
+      entry.object.status?.phase !== status.phase || hasNeverHadData(entry.object) !== hasNeverHadData(object)
     entry.object = object
     entry.backup = backup ?? {}
     if (hasChanged) entry.failures = 0
@@ -146,6 +148,8 @@ export class BackupScheduler {
     const now = this.#options.clock.now()
     try {
       const dueAt = computeDueTime(backup, getLast(entry), now)
+      // Nothing is due until the cluster has data.
+      if (hasNeverHadData(object)) return void (entry.report = { backup: getLast(entry), condition: undefined })
       const reason = entry.report === undefined ? findCondition(object)?.reason : entry.report.condition?.[2]
       // After a failure, only another attempt can clear the condition. A storage that cannot be listed allows no review.
       const isSettled =

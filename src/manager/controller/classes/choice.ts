@@ -144,7 +144,7 @@ export function isNew({ transfers }: ControllerContext, object: VirtualCluster, 
     ({ type, reason }) => type === 'Ready' && reason === 'Quarantined',
   )
   const hasNotStarted = phase === 'Pending' || phase === 'Failed' || (phase === 'Waiting' && isQuarantined === true)
-  return state === 'new' && hasNotStarted && !transfers.isRestoreRequested(object)
+  return state === 'new' && hasNotStarted && !transfers.awaitsBackup(object)
 }
 
 export const digestSpec = ({ spec }: VirtualCluster): string => digestJson(selectClassBoundFields(spec))
