@@ -10,7 +10,13 @@ import { shortenMessage } from '../manager/api/conditions.ts'
 import { getEffectiveSpec, selectCreationFields } from '../manager/api/effective-spec.ts'
 import { InvalidSpecError } from '../manager/api/errors.ts'
 import { hasPhase } from '../manager/api/readiness.ts'
-import { STATE_ANNOTATION, type AppliedClass, type ClassDefaults, type VirtualCluster, type VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
+import {
+  STATE_ANNOTATION,
+  type AppliedClass,
+  type ClassDefaults,
+  type VirtualCluster,
+  type VirtualClusterSpec,
+} from '../manager/api/virtual-cluster.ts'
 import { getNamespaceSelector } from '../manager/controller/classes/catalog.ts'
 import { keepValues } from '../manager/controller/classes/held-fields.ts'
 import { explainUnusableClass, findClassProblem } from '../manager/controller/classes/validation.ts'

@@ -150,8 +150,15 @@ describe('spec.init', () => {
     const { code, stderr } = await run(`create bad --engine dedicated --init ${host.path('bad.yaml')}`)
     assert.equal(code, 1)
     assert.match(stderr, /spec\.init\.manifests\[0\]: ConfigMap default\/Bad_Name: .*Invalid value/)
-    await host.create('bad', { spec: { engine: 'dedicated', init: { manifests: [{ inline: configMap('Bad_Name') }] } } })
-    await waitFor('bad', 'Ready', 'InitFailed', /spec\.init\.manifests\[0\]: ConfigMap default\/Bad_Name: .*Invalid value/)
+    await host.create('bad', {
+      spec: { engine: 'dedicated', init: { manifests: [{ inline: configMap('Bad_Name') }] } },
+    })
+    await waitFor(
+      'bad',
+      'Ready',
+      'InitFailed',
+      /spec\.init\.manifests\[0\]: ConfigMap default\/Bad_Name: .*Invalid value/,
+    )
     assert.match(
       (await run('fork bad of-bad')).stderr,
       /^warning: the fork lacks a part of the source's spec\.init: .*Bad_Name/m,

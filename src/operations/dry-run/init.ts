@@ -59,7 +59,8 @@ export async function checkInitContent(
     warn(`${field} fails unless the source of the fork has applied it: ${problem}`)
   }
   // An import installs no chart whose release it has copied.
-  const archived = needsCertainty && isImporting(object) ? [] : content.charts.filter(({ spec }) => spec.archive !== undefined)
+  const archived =
+    needsCertainty && isImporting(object) ? [] : content.charts.filter(({ spec }) => spec.archive !== undefined)
   for (const { field } of content.charts.filter((chart) => !archived.includes(chart)))
     warn(`${field} is not checked, because the host downloads the chart`)
   const runsPods = archived.map(mayRunPods).includes(true)
