@@ -48,6 +48,16 @@ export function registerAdmissionMetrics(
   )
   registry.gauge(
     {
+      name: 'tenantry_syncer_lost_claims',
+      help: 'Claims of synced virtual clusters whose host claim is missing. See the condition ClaimsLost.',
+    },
+    () => {
+      const { syncer } = getManager()
+      return syncer.known().reduce((sum, { uid }) => sum + (syncer.countLostClaims(uid) ?? 0), 0)
+    },
+  )
+  registry.gauge(
+    {
       name: 'tenantry_syncer_guessed_pod_ranges',
       help: 'Ranges that network isolation has guessed, because pods are outside the known pod ranges. See the condition PodRangesKnown.',
     },

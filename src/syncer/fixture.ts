@@ -133,6 +133,7 @@ export function tenantView({
     storage: {
       has: () => true,
       resolveName: (_, namespace, name) => tenant.placement.sealedName(namespace, name),
+      listByOwner: () => [],
       listByVolume: () => [],
       listRetained: () => [],
     },

@@ -1,4 +1,6 @@
 /** The interface of the syncer to the manager. One syncer serves all tenants of a manager. */
+import { markExpendable } from './lifecycle/storage/use-marks.ts'
+import { countLostClaims } from './resources/storage/loss.ts'
 import type { ServiceHost } from '../apiserver/registry/services/host.ts'
 import { systemClock, type Clock } from '../client/clock.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
@@ -177,6 +179,11 @@ export class Syncer {
     return this.#engine.purger.purge(uid, signal)
   }
 
+  /** Lets the next sync of a removed cluster delete the host claims and snapshots that its data lacks, unless they are retained. */
+  giveUpStorage(uid: string): Promise<void> {
+    return markExpendable(this.#engine.host, uid)
+  }
+
   /** Deletes the unfinished host pods of a removed cluster, and their endpoints. Returns the pods that are still terminating. */
   async withdraw(uid: string): Promise<readonly KubeObject[]> {
     await this.withdrawEndpoints(uid)
@@ -246,6 +253,12 @@ export class Syncer {
   /** Returns the number of a virtual cluster's objects that are not on the host, or whose latest change is not. */
   countUnsynced(uid: string): number {
     return this.#engine.countUnsynced(uid)
+  }
+
+  /** Returns the number of a virtual cluster's claims whose host claim is missing, or undefined unless it is being synced. */
+  countLostClaims(uid: string): number | undefined {
+    const session = this.#engine.sessions.get(uid)
+    return session?.events && countLostClaims(session.informers.PersistentVolumeClaim)
   }
 
   /** Returns the entries of `hostServices` and `publishedServices` that are not in effect. Undefined until they are applied. */

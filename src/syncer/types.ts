@@ -386,6 +386,8 @@ export interface TenantStorage {
   resolveName(kind: StorageKind, namespace: string, name: string, uid: string | undefined): string | undefined
   /** Whether a claim or snapshot of this name has a host object. */
   has(kind: StorageKind, namespace: string, name: string): boolean
+  /** The host objects that name a claim or snapshot. There are two if an administrator has put an earlier one back. */
+  listByOwner(kind: StorageKind, namespace: string, name: string): readonly KubeObject[]
   /** The host objects of a volume or content. There are two while a volume moves between namespaces. */
   listByVolume(kind: StorageKind, volumeName: string): readonly KubeObject[]
   listRetained(kind: StorageKind): readonly KubeObject[]

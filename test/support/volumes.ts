@@ -126,3 +126,16 @@ export async function moveRetainedVolume(host: Client, kubeconfig: string): Prom
     await client.close()
   }
 }
+
+/** Returns a host object as a backup tool such as Velero creates it again: without uid, status and binding. */
+export function toSavedCopy({ apiVersion, kind, metadata, spec }: KubeObject): KubeObject {
+  const { name, namespace, labels } = metadata
+  const annotations = Object.entries(metadata.annotations!).filter(([key]) => !key.includes('kubernetes.io/'))
+  const { volumeName: _, ...unbound } = spec
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, namespace, labels, annotations: Object.fromEntries(annotations) },
+    spec: unbound,
+  }
+}

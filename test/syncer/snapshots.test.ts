@@ -172,7 +172,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('a snapshot that the host has lost is not taken again', async () => {
       const { metadata } = await waitForHostObject(volumeSnapshots, 'monday')
       await host.client.delete(volumeSnapshots, metadata.name!, { namespace: metadata.namespace! })
-      await waitForEvent('monday', 'this snapshot no longer exists on the host')
+      await waitForEvent('monday', 'the host lacks the data of this snapshot')
       const now = await eventually('the problem is reported', async () => {
         const known = (await one(volumeSnapshots, 'monday'))!
         return known['status'].readyToUse === false && known

@@ -88,7 +88,7 @@ export function formatBindingAdvice(volumes: readonly NewerVolume[]): string[] {
   const lines: string[] = []
   if (has('PersistentVolume'))
     lines.push(
-      'To bind a retained volume again, reserve it in the virtual cluster, and then create a claim of that name with the class, size and modes of the volume:',
+      'To bind a retained volume again, reserve it in the virtual cluster, and then create a claim of that name with spec.volumeName and the class, size and modes of the volume:',
       `  kubectl patch pv VOLUME -p '{"spec":{"claimRef":{"namespace":"NAMESPACE","name":"CLAIM","uid":null}}}'`,
     )
   if (has('VolumeSnapshotContent'))

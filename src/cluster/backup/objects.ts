@@ -1,4 +1,5 @@
 /** Adapts the objects of a backup for a restore, depending on what exists on the host cluster. */
+import { isMirroredFromHost } from '../../apiserver/cluster-quota/contract.ts'
 import { runsOnOwnNodes } from '../../apiserver/mixed-nodes.ts'
 import { buildRestoredCondition, isRestored, namesItsNode } from '../../controllers/restored-pods.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -48,10 +49,17 @@ export function adaptForRestore(
   return object
 }
 
-/** Whether an object that is newer than the backup stays. Only the tenant gives up retained data, by deleting its volume. */
-export function survivesRestore(key: string, current: () => KubeObject): boolean {
+/** A copy has no volumes of its own yet. */
+export const retainsVolumes = ({ copy, deleteNewerVolumes }: RestoreMode): boolean =>
+  !copy && deleteNewerVolumes !== true
+
+/** Whether an object that is newer than the backup stays. No backup has the data of a volume or snapshot content. */
+export function survivesRestore(key: string, current: () => KubeObject, mode: RestoreMode): boolean {
   const kind = findVolumeKind(key)
-  return kind !== undefined && isRetainedVolume(kind, current())
+  if (kind === undefined) return false
+  const volume = current()
+  const isUnclaimed = !volume['spec']?.[kind.referenceField]?.uid
+  return isRetainedVolume(kind, volume) || (isMirroredFromHost(volume) && (retainsVolumes(mode) || isUnclaimed))
 }
 
 /**

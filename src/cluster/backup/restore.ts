@@ -12,6 +12,10 @@ import type { BaseEntry, Entry, Range, Store, Write } from '../../store/contract
 import { collectGarbage, GarbageLimit, MAX_GARBAGE_BYTES } from '../../store/garbage.ts'
 import { compareKeys } from '../../store/key.ts'
 import { decodeEntry, omitDecoded, takeBatch, TRANSACTION_LIMITS } from '../storage/batch.ts'
+import { REVISION_BUMP } from '../storage/revision-check.ts'
+import { IDENTITY_KEY } from '../pki/identity.ts'
+import { retainVolumes } from './retain-volumes.ts'
+import { findVolumeKind, losesOwner } from './storage.ts'
 import { relinkBootstrapOwners } from './bootstrap-owners.ts'
 import { readLines } from './file.ts'
 import {
@@ -22,7 +26,8 @@ import {
   INTERNAL_KEY_PREFIX,
   type BackupItem,
 } from './format.ts'
-import { adaptForRestore, survivesRestore, type RestoreMode } from './objects.ts'
+import { isStorageKey } from './newer-volumes.ts'
+import { adaptForRestore, retainsVolumes, survivesRestore, type RestoreMode } from './objects.ts'
 import { isBase } from './create.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
@@ -32,9 +37,6 @@ export interface RestoreSource extends RestoreMode {
   /** Called after the restore and before any other write. From then on the backup must not be applied again. */
   done?(): Promise<void>
 }
-
-/** The revision bump for a state of which clients may have seen later revisions, as Kubernetes recommends for etcd. */
-const REVISION_BUMP = 1_000_000_000
 
 export interface Target {
   readonly store: Store
@@ -81,6 +83,9 @@ class Restorer {
   readonly #base: ReadonlyMap<string, BaseEntry>
   readonly #mode: RestoreMode
   readonly #garbage = new GarbageLimit()
+  /** The keys of the volumes and snapshot contents from before the restore. */
+  readonly #volumeKeys = new Set<string>()
+  #isBumped = false
   #items: BackupItem[] = []
   #bytes = 0
   /** All keys before this one are restored. */
@@ -103,6 +108,21 @@ class Restorer {
 
   async finish(): Promise<void> {
     await this.#flush(undefined)
+    if (this.#volumeKeys.size > 0) await retainVolumes(this.#range, this.#volumeKeys)
+  }
+
+  /**
+   * Notes an entry that the restore is about to change. A bump of the revision tells the syncer that no client has deleted the
+   * claims and snapshots that are missing, so it also retains those that have no volume or content yet.
+   */
+  async #protectStorage(entry: Entry, item: BackupItem | undefined): Promise<void> {
+    if (findVolumeKind(entry.key) !== undefined) this.#volumeKeys.add(entry.key)
+    if (this.#isBumped || !losesOwner(entry.key, () => decodeEntry(entry), item?.object)) return
+    this.#isBumped = true
+    this.#range.advance(this.#range.revision + REVISION_BUMP)
+    // Only a write stores the revision.
+    const bytes = this.#range.get(IDENTITY_KEY)?.bytes
+    if (bytes !== undefined) await this.#range.write([{ type: 'put', key: IDENTITY_KEY, encode: () => ({ bytes }) }])
   }
 
   /** Restores all keys up to and including `last`, or all remaining keys. */
@@ -119,6 +139,8 @@ class Restorer {
       const writes: Write[] = []
       for (const entry of stored) {
         this.#garbage.makeRoom(entry.bytes.length)
+        if (retainsVolumes(this.#mode) && isStorageKey(entry.key))
+          await this.#protectStorage(entry, items.get(entry.key))
         const write = this.#change(entry, items.get(entry.key))
         if (write !== undefined) writes.push(write)
         items.delete(entry.key)
@@ -139,7 +161,7 @@ class Restorer {
     const { key } = entry
     if (key.startsWith(INTERNAL_KEY_PREFIX)) return undefined
     if (item === undefined) {
-      if (isBase(entry) || survivesRestore(key, () => decodeEntry(entry))) return undefined
+      if (isBase(entry) || survivesRestore(key, () => decodeEntry(entry), this.#mode)) return undefined
       const base = this.#base.get(key)
       return base === undefined
         ? deleteEntry(entry)

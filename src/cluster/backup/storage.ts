@@ -28,8 +28,26 @@ export function restoreVolume(
   const isOfItsClaim =
     saved['status']?.phase === 'Bound' && saved.metadata.name === `pvc-${saved['spec'].claimRef?.uid}`
   if (copy) return isOfItsClaim ? saved : null
-  if (current === undefined || !isRetainedVolume(kind, current) || isRetainedVolume(kind, saved)) return saved
-  return { ...saved, spec: { ...saved['spec'], [kind.policyField]: 'Retain' } }
+  if (current === undefined) return saved
+  const kept = current.metadata.deletionTimestamp === undefined ? withoutDeletion(saved) : saved
+  if (!isRetainedVolume(kind, current) || isRetainedVolume(kind, saved)) return kept
+  return { ...kept, spec: { ...saved['spec'], [kind.policyField]: 'Retain' } }
+}
+
+export function withoutDeletion(object: KubeObject): KubeObject {
+  const { deletionTimestamp, deletionGracePeriodSeconds: _, ...metadata } = object.metadata
+  return deletionTimestamp === undefined ? object : { ...object, metadata }
+}
+
+/**
+ * Whether a restore hides the owner of data from the syncer: it removes or replaces a claim or snapshot, or keeps a content,
+ * whose CRD the backup may lack too.
+ *
+ * @param key of a claim, volume, snapshot or content
+ */
+export function losesOwner(key: string, current: () => KubeObject, saved: KubeObject | null | undefined): boolean {
+  const kind = findVolumeKind(key)
+  return kind === undefined ? saved?.metadata.uid !== current().metadata.uid : kind.group !== '' && !saved
 }
 
 const requestOf = (claim: KubeObject): bigint =>

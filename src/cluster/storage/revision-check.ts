@@ -3,9 +3,16 @@
  */
 import type { Range } from '../../store/contract.ts'
 
+/** The revision bump for a state of which clients may have seen later revisions, as Kubernetes recommends for etcd. */
+export const REVISION_BUMP = 1_000_000_000
+
+/** Whether no bump lies between two revisions. Only then was an object that has disappeared between them deleted by a client. */
+export const isSameEpoch = (a: number, b: number): boolean =>
+  Math.floor(a / REVISION_BUMP) === Math.floor(b / REVISION_BUMP)
+
 export interface ObservedRevision {
   readonly revision: number
-  /** Whether an older state is rejected, or accepted and advanced to this revision. */
+  /** Whether an older state is rejected, or accepted and advanced beyond this revision. */
   readonly older: 'refuse' | 'accept'
 }
 
@@ -28,6 +35,6 @@ export const STALE_STATE_EXIT_CODE = 6
 export function checkObservedRevision(range: Range, { revision, older }: ObservedRevision): boolean {
   if (range.revision >= revision) return false
   if (older === 'refuse') throw new StaleStateError(revision)
-  range.advance(revision)
+  range.advance(revision + REVISION_BUMP)
   return true
 }

@@ -141,6 +141,10 @@ export const REASONS = {
     PodOutsideRanges:
       'Pods on the host are outside the known pod ranges, so network isolation blocks guessed ranges. Set the installation option `podCIDRs`.',
   },
+  ClaimsLost: {
+    HostClaimsMissing:
+      'The message counts the claims that are `Lost`. Each becomes `Bound` again when its host claim is restored.',
+  },
   VersionApplied: {
     Applied: 'kube-apiserver serves with the settings of `spec.kubernetes`.',
     Downloading: 'The manager is downloading the programs. A previous API server keeps serving.',

@@ -174,6 +174,7 @@ export interface Condition {
     | 'ControlPlanePod'
     | 'ServicesShared'
     | 'PodRangesKnown'
+    | 'ClaimsLost'
     | 'VersionApplied'
     | 'EngineChosen'
   readonly status: 'True' | 'False' | 'Unknown'
@@ -281,8 +282,8 @@ export const SAVED_STATE_ANNOTATION = 'tenantry.dev/saved-state'
 export const RESERVED_STATE = 'reserved'
 
 /**
- * `discard` continues with the data that is present after a loss, and deletes all other synced objects from the host. The
- * manager removes the annotation once it is applied, or at once if the status reports no such incident.
+ * `discard` continues with the data that is present after a loss, and deletes all other synced objects from the host, except
+ * for claims and snapshots. The manager removes the annotation once it is applied, or at once if the status reports no such incident.
  */
 export const LOST_STATE_ANNOTATION = 'tenantry.dev/lost-state'
 

@@ -24,7 +24,7 @@ export interface StoppedRestoreContext {
   readonly host: Client
   readonly store: Store
   readonly budget: MemoryBudget
-  readonly syncer: Pick<Syncer, 'newestOnHost' | 'serviceRange'>
+  readonly syncer: Pick<Syncer, 'newestOnHost' | 'serviceRange' | 'giveUpStorage'>
   readonly states: StateRegistry
   readonly transfers: Transfers
 }
@@ -48,6 +48,7 @@ export async function restoreStopped(
       await host.patch(resources.virtualclusters, name, patch, { namespace, subresource: 'status' })
     }
     await writeKeyspace(context, object, id, upload)
+    if (upload.deleteNewerVolumes === true) await context.syncer.giveUpStorage(id)
     // An existing record has the settings that the state was created with, which the spec may contradict.
     if (states.getCreationSettings(object, id).id === undefined) await states.record(object, id)
     else await states.loadStoredIds()

@@ -6,6 +6,7 @@ import { getUid, toStateId } from '../api/ids.ts'
 import { every, type Clock } from '../../client/clock.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
+import { isLostClaimsOutdated } from '../runtime/reports/lost-claims.ts'
 import type { Runtimes } from '../runtime/runtimes.ts'
 
 const USAGE_INTERVAL_MS = 10_000
@@ -64,5 +65,7 @@ async function updateUsageStatus(options: UsageStatusOptions): Promise<void> {
     })
     // The reconciler derives the condition Synced from this field.
     if (heldBackObjects !== (status.heldBackObjects ?? 0)) runtime.enqueue()
+    if (isLostClaimsOutdated(status, runtime.running?.syncing?.lostClaims, syncer.countLostClaims(id)))
+      runtime.enqueue()
   }
 }

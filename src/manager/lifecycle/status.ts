@@ -56,6 +56,7 @@ const LIFETIMES: Readonly<Record<Condition['type'], Lifetime>> = {
   Limited: untilServing,
   Renewed: untilServing,
   StorePressure: untilServing,
+  ClaimsLost: untilServing,
   RulesApplied: untilServing,
   // An outcome that sets `status.class` reports the condition too, unless the cluster has left its class.
   ClassApplied: (outcome, facts) => untilApplied(outcome, facts) && !('class' in (outcome.fields ?? {})),

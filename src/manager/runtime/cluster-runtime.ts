@@ -67,6 +67,8 @@ export interface Syncing {
   /** Undefined until the cluster has been added to the syncer. */
   fingerprint: string | undefined
   weight: number
+  /** The number that the condition ClaimsLost reports. Undefined if the condition is from an earlier start. */
+  lostClaims?: number | undefined
 }
 
 interface FailedMove {

@@ -22,7 +22,7 @@ const STORE_REMEDIES: Readonly<Record<StorePlace, string>> = {
 
 /** Completes the message of StateLost or StateOutdated. */
 export function addRecoveryAdvice(problem: string, place: StorePlace): string {
-  return `${problem}. The loss has changed nothing on the host. To bring the data back, ${STORE_REMEDIES[place]}, or run "tenantry restore" with a backup. To continue with the data that is present and delete all other synced objects from the host, annotate the virtual cluster with ${LOST_STATE_ANNOTATION}=discard.`
+  return `${problem}. The loss has changed nothing on the host. To bring the data back, ${STORE_REMEDIES[place]}, or run "tenantry restore" with a backup. To continue with the data that is present and delete all other synced objects from the host, except for volumes and snapshots, annotate the virtual cluster with ${LOST_STATE_ANNOTATION}=discard.`
 }
 
 /**

@@ -158,9 +158,9 @@ export class ToHostReconciler {
         )
         const lost = findDroppedFields(body['spec'], created['spec'], 'spec')
         if (lost.length > 0) this.#recordWarning(session, object, 'NotCarried', describeDroppedFields(lost))
+        hooks.afterCreate?.(session, object, created)
         return created
       })
-      hooks.afterCreate?.(session, object)
       return 'created'
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error

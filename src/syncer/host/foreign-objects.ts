@@ -7,7 +7,7 @@ import type { Client, Resource } from '../../client/contract.ts'
 import { resources as known } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
-import { DOMAIN, labels, MANAGED_BY_VALUE } from '../identity.ts'
+import { DOMAIN, identityOf, labels, MANAGED_BY_VALUE } from '../identity.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 /** How long the host's API discovery is cached. */
@@ -24,6 +24,8 @@ const LISTABLE_RESOURCES = new Set([
   'pods', 'services', 'configmaps', 'secrets', 'serviceaccounts', 'persistentvolumeclaims', 'resourcequotas', 'limitranges',
   'networkpolicies', 'rolebindings', 'poddisruptionbudgets',
 ])
+/** Resources whose objects a deletion of their namespace must not take along, although the syncer has created them. */
+const DATA_RESOURCES = new Set(['persistentvolumeclaims', 'volumesnapshots'])
 const RULES_REVIEWS: Resource = {
   group: 'authorization.k8s.io',
   version: 'v1',
@@ -100,6 +102,8 @@ export class ForeignObjects {
       throw error
     }
     for (const item of items) {
+      // A cache may lack a claim or snapshot that has just been put back, or whose kind is not watched.
+      if (DATA_RESOURCES.has(resource.resource) && identityOf(item) !== undefined) return true
       if (
         item.metadata.labels?.[labels.managedBy] === MANAGED_BY_VALUE ||
         ACCOUNT_SECRET_TYPES.has(item['type'] as string)

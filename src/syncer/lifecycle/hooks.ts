@@ -46,7 +46,7 @@ export interface ToHostHooks<T extends KubeObject = KubeObject> {
   findCreateBlocker?(session: Session, object: T): Blocker | undefined
   /** Creates the prerequisites of `desired`, including its host namespace. By default only the namespace is created. */
   prepareCreate?(session: Session, namespace: string, desired: T, object: T): Promise<void>
-  afterCreate?(session: Session, object: T): void
+  afterCreate?(session: Session, object: T, created: T): void
   /** Whether the host object must be deleted although its tenant object still exists. */
   mustRemove?(session: Session, object: T, host: T): boolean
   /** Records warnings about an object that is already on the host. */

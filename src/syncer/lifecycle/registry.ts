@@ -74,6 +74,8 @@ export class Lifecycle {
     const context = this.#context
     const storesData = (kind: StorageKind): LifecycleHooks => ({
       interceptSync: (session, namespace, name) => this.#retention.syncOwner(session, kind, namespace, name),
+      afterCreate: (session, _, created) => this.#retention.noteCreated(session, created),
+      onHostChange: (session, host) => this.#retention.observe(session, kind, host),
       applyVolume: applyMirroredVolume,
     })
     // Pods get renamed labels before a policy or budget selects by them, so that none is unprotected in between.

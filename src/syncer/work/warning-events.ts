@@ -16,6 +16,8 @@ export const SYNCER_EVENT_REASONS = {
   SyncDelayed:
     'the object, or its latest change, has waited for the host for more than 3 seconds; the message says for what',
   SyncError: 'the host rejects the object, or a foreign object has its name; the syncer retries',
+  VolumeRetained:
+    'on a PersistentVolume or VolumeSnapshotContent: the host has data whose claim or snapshot the cluster lacks, after a restore of either',
   WriteRejected:
     'a webhook, a policy or a quota of the virtual cluster rejects a write of the syncer, such as a status; the syncer retries',
 } as const

@@ -51,6 +51,7 @@ export function createSyncer(process: Process) {
     rules: defaultRules,
     overheads: {},
     isIdle: () => true,
+    countLostClaims: () => undefined,
     watchFor: () => undefined,
     withdrawEndpoints: () => undefined,
     holdShards: () => undefined,

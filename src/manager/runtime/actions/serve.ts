@@ -83,11 +83,12 @@ async function prepareData(context: ReconcileContext, current: Reconciliation): 
 
 /** The upload goes last, so that a retry after any failure finds the data, or restores it and reports the end again. */
 async function finishRestore(
-  { states, transfers }: ReconcileContext,
+  { states, transfers, syncer }: ReconcileContext,
   { object, state }: Reconciliation,
   upload: PendingRestore,
 ): Promise<void> {
   states.markStored(state.id)
+  if (upload.deleteNewerVolumes === true) await syncer.giveUpStorage(state.id)
   await transfers.reportRestored(object, upload)
   await upload.done?.()
 }

@@ -14,6 +14,7 @@ import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../cont
 import { describeDns } from '../settings/dns.ts'
 import { describeEngine } from './auto-engine.ts'
 import { observePodRanges } from './pod-ranges.ts'
+import { observeLostClaims } from './lost-claims.ts'
 import { reportExceededQuota } from './quota-change.ts'
 import { describeRules } from './rules.ts'
 import { observeSharedServices } from './shared-services.ts'
@@ -83,6 +84,7 @@ export async function describeServing(
       ['Ready', 'True', 'Serving', `the API server is serving at ${endpoint}${caveat}`],
       hasOwnNodes ? ['Synced', 'True', 'OwnNodes', OWN_NODES_MESSAGE] : describeSync(status),
       ...findings,
+      ...observeLostClaims(context, current, running),
       ...(engine === undefined ? [] : [engine.condition]),
       ...observePodRanges(context, current, isolation),
       ...observeSharedServices(context, current, rules),

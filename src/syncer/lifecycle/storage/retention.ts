@@ -4,12 +4,9 @@
  * With `Retain`, the host claim outlives the tenant's claim: it gets an identity that no tenant object has (syncer/resources/storage/host-storage.ts) and
  * stays until the tenant deletes the volume. A claim that binds to the volume takes the host claim over. All state is in the
  * host object and the mirrored volume, so a restart or a pause loses nothing. Snapshots work the same way.
- *
- * Invariant: a host object is deleted only after the tenant's API server, not a cache, has confirmed that nothing retains it.
+ * ./release.ts decides which host objects are deleted.
  */
-import { isHeldForBackup } from '../../../apiserver/cluster-quota/retained.ts'
 import type { InformerEvent } from '../../../client/contract.ts'
-import { ignoreNotFound } from '../../../client/errors.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, Volume } from '../../../machinery/types/kinds.ts'
 import { isReason, StatusError } from '../../../machinery/status.ts'
@@ -20,19 +17,12 @@ import { annotations, identityOf, buildIdentityMetadata } from '../../identity.t
 import type { Queues } from '../../work/queues.ts'
 import { BlockedError, delayed, REPLACING, type Blocker } from '../../work/blocker.ts'
 import type { Session } from '../../tenant/session.ts'
-import {
-  createRetainedAnnotations,
-  getVolumeName,
-  isRetained,
-  STORAGE_KINDS,
-} from '../../resources/storage/host-storage.ts'
+import { getVolumeName, isRetained, STORAGE_KINDS } from '../../resources/storage/host-storage.ts'
 import { isBinding, isReservedFor, matchRetained, type Binding } from '../../resources/storage/matching.ts'
-import {
-  getBoundVolumeName,
-  getRequestedVolumeName,
-  type ClaimOrSnapshot,
-  type VolumeOrContent,
-} from '../../resources/storage/objects.ts'
+import { getBoundVolumeName, getRequestedVolumeName, type ClaimOrSnapshot } from '../../resources/storage/objects.ts'
+import { describeLoss } from '../../resources/storage/loss.ts'
+import { hasOwner, isKept, release, type ReleaseOptions } from './release.ts'
+import { getMarkedUid, hasOwnMark, isOriginal, UseMarks } from './use-marks.ts'
 import { moveSnapshot } from './move-snapshot.ts'
 import { moveVolume } from './move-volume.ts'
 import { ownerOf } from '../../resources/storage/mirrored-volume.ts'
@@ -49,16 +39,15 @@ export interface RetentionOptions {
   readonly recordWarning: (session: Session, object: KubeObject, reason: EventReason, message: string) => void
 }
 
-const DATA_LOST = 'The host no longer stores the data of this volume. Delete the volume to free its quota.'
 /** The phase of a retained volume depends on whether the host has its claim, which a cache shows only once it is listed. */
 const LISTING_RETRY_MS = 1000
 
 export class Retention {
-  readonly #options: RetentionOptions
+  readonly #options: RetentionOptions & ReleaseOptions
   readonly #stops: (() => void)[] = []
 
   constructor(options: RetentionOptions) {
-    this.#options = options
+    this.#options = { ...options, marks: new UseMarks(options.host) }
   }
 
   /** The host caches must be filled. */
@@ -69,6 +58,19 @@ export class Retention {
 
   stop(): void {
     for (const stop of this.#stops.splice(0)) stop()
+  }
+
+  /** Must be called for a host object that the syncer has created. */
+  noteCreated(session: Session, object: KubeObject): void {
+    this.#options.marks.note(session, object)
+  }
+
+  /** Must be called for each host object when a sync starts, and for each change. Marks the objects that are in use. */
+  observe(session: Session, kind: StorageKind, object: KubeObject): void {
+    const { marks, queues } = this.#options
+    if (marks.isMarked(session, object)) return marks.forget(session, object)
+    if (isInUse(session, kind, object) || isInRetention(session, kind, object)) marks.note(session, object)
+    queues.addVolume(session, getVolumeName(kind, object))
   }
 
   /** Releases or takes over the host object of a claim or snapshot. Returns undefined if the ordinary sync applies. */
@@ -85,8 +87,12 @@ export class Retention {
       if (!isReason(error, 'Conflict')) throw error
       queues.addEdited(session, kind, namespace, name)
     }
-    if (current !== undefined && identityOf(current)!.uid !== object?.metadata.uid)
-      return this.#release(session, kind, current).then(() => object && REPLACING, retryOnConflict)
+    const all = session.storage.listByOwner(kind, namespace, name)
+    const own = findOwnObject(all, object)
+    const isReplaced = current !== undefined && identityOf(current)!.uid !== object?.metadata.uid
+    const stray = all.find((one) => one !== own) ?? (isReplaced ? current : undefined)
+    if (stray !== undefined)
+      return release(this.#options, session, kind, stray).then(() => object && REPLACING, retryOnConflict)
     if (object === undefined || object.metadata.deletionTimestamp !== undefined) return undefined
     if (current !== undefined && (kind === 'VolumeSnapshot' || getRequestedVolumeName(current) !== undefined))
       return undefined
@@ -95,12 +101,14 @@ export class Retention {
     if (current === undefined) return this.#bind(session, kind, object, match).catch(retryOnConflict)
     // The host claim has no volume yet, so the volume that the tenant has reserved for the claim can replace it.
     if (!isReservedFor(match.volume, object)) return undefined
+    // A host claim that was put back may be receiving its data, and one that had a volume is waiting for that.
+    if (!isInUse(session, kind, current) || session.volume(getVolumeName(kind, current)) !== undefined) return undefined
     return host.delete(host.resource(kind), current, { unchanged: true }).then(() => REPLACING, retryOnConflict)
   }
 
   /** Updates the phase of a mirrored volume or content, or deletes it if nothing retains it. */
   async syncVolume(session: Session, name: string): Promise<void> {
-    const { host, queues } = this.#options
+    const { host, queues, marks } = this.#options
     let bound = false
     for (const kind of STORAGE_KINDS)
       for (const object of session.storage.listByVolume(kind, name)) {
@@ -108,6 +116,7 @@ export class Retention {
         const inUse = session.get(kind, namespace, ownerName)?.metadata.uid === uid
         queues.addObject(inUse ? 'up' : 'down', session, kind, namespace, ownerName)
         bound ||= inUse
+        if (inUse) await marks.write(session, kind, object)
       }
     const volume = session.volume(name)
     if (bound || volume === undefined) return
@@ -119,30 +128,14 @@ export class Retention {
       else if (!isKept(session, volume)) await deleteVolume(session, volume)
       else if (host.isListing(kind)) queues.addVolumeAfter(session, name, LISTING_RETRY_MS)
       else if (host.isCacheAuthoritative(kind) && session.storage.listByVolume(kind, name).length === 0) {
-        this.#options.recordWarning(session, volume, 'NotSynced', DATA_LOST)
-        await setPhase(session, volume, 'Failed', DATA_LOST)
+        const message = describeLoss(`this ${volume.kind}`, 'delete it to free its quota')
+        this.#options.recordWarning(session, volume, 'NotSynced', message)
+        await setPhase(session, volume, 'Failed', message)
       } else await setPhase(session, volume, uid ? 'Released' : 'Available')
     } catch (error) {
       // The change that caused the error enqueues the volume again.
       if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
     }
-  }
-
-  /** Retains or deletes a host object that has no claim or snapshot in the tenant. */
-  async #release(session: Session, kind: StorageKind, object: KubeObject): Promise<void> {
-    const { host } = this.#options
-    if (object.metadata.deletionTimestamp !== undefined) return
-    const volumeName = getVolumeName(kind, object)
-    const kept =
-      isKept(session, session.volume(volumeName)) ||
-      isKept(session, await ignoreNotFound(session.tenant.client.get(getVolumeResource(kind), volumeName)))
-    if (!kept) return host.delete(host.resource(kind), object, { unchanged: true })
-    if (isRetained(object)) return
-    const { name, uid, resourceVersion } = object.metadata
-    const retained = { ...createRetainedAnnotations(volumeName, name!), [annotations.owner]: null }
-    await ignoreNotFound(
-      host.patch(host.resource(kind), object, 'merge', { metadata: { uid, resourceVersion, annotations: retained } }),
-    )
   }
 
   /** Gives a retained host object the identity of the claim or snapshot that binds to its volume or content. */
@@ -152,7 +145,7 @@ export class Retention {
     owner: KubeObject,
     { volume, target }: Binding,
   ): Promise<Blocker | undefined> {
-    const { host } = this.#options
+    const { host, marks } = this.#options
     const { tenant } = session
     const sources = session.storage.listByVolume(kind, volume.metadata.name!)
     // The release of the previous owner enqueues this object again.
@@ -160,13 +153,18 @@ export class Retention {
       return delayed(
         `the object waits until the previous owner of ${volume.kind} ${volume.metadata.name} has released it`,
       )
+    const hostNamespace = tenant.placement.namespace(owner.metadata.namespace!)
+    const inPlace = sources.every(({ metadata }) => metadata.namespace === hostNamespace)
+    if (!inPlace && kind === 'PersistentVolumeClaim' && sources.every((one) => getBoundVolumeName(one) === undefined)) {
+      const { namespace } = identityOf(sources[0]!)!
+      const message = `the PersistentVolume ${volume.metadata.name} cannot move from the namespace ${namespace}, because the host has not provisioned it yet: claim it in ${namespace}`
+      return { reason: 'NotSynced', message }
+    }
     await recordBinding(session, kind, target, owner)
     if (target !== volume) {
       const patch = { type: 'merge', body: { status: volume.status } } as const
       await tenant.client.patch(getVolumeResource(kind), target.metadata.name!, patch, { subresource: 'status' })
     }
-    const hostNamespace = tenant.placement.namespace(owner.metadata.namespace!)
-    const inPlace = sources.every(({ metadata }) => metadata.namespace === hostNamespace)
     const object = inPlace ? sources[0]! : await this.#move(session, kind, owner, sources)
     // The host's binding is an event on a retained object, which enqueues this object again.
     if (object === undefined) return delayed('the snapshot waits until the host has bound its data in this namespace')
@@ -174,6 +172,7 @@ export class Retention {
       uid: object.metadata.uid,
       annotations: {
         ...buildIdentityMetadata(owner, tenant).annotations,
+        ...(await marks.build(session, object)),
         [annotations.revision]: owner.metadata.resourceVersion,
       },
     }
@@ -204,12 +203,13 @@ export class Retention {
   }
 
   #onHostEvent(kind: StorageKind, event: InformerEvent): void {
-    const { queues, sessions } = this.#options
+    const { queues, sessions, marks } = this.#options
     const identity = identityOf(event.object)
     const session = identity && sessions.get(identity.tenant)
     if (session === undefined) return
     if (event.type === 'delete' || isRetained(event.object))
       queues.addVolume(session, getVolumeName(kind, event.object))
+    if (event.type === 'delete') marks.forget(session, event.object)
     const previous = event.type === 'update' ? identityOf(event.old) : undefined
     if (previous?.name === identity!.name) return
     // The host name of this claim or snapshot has changed, for the previous identity and for the new one.
@@ -243,27 +243,32 @@ export class Retention {
   }
 }
 
+/** Returns the host object of an owner. One that the syncer has seen in use wins over a copy that was put back. */
+function findOwnObject(candidates: readonly KubeObject[], owner: KubeObject | undefined): KubeObject | undefined {
+  const matching = candidates.filter((one) => identityOf(one)!.uid === owner?.metadata.uid)
+  return matching.find(hasOwnMark) ?? matching[0]
+}
+
+/** Whether a claim or snapshot uses a host object. One that was put back is in use only once the host has bound it. */
+function isInUse(session: Session, kind: StorageKind, object: KubeObject): boolean {
+  const { namespace, name } = identityOf(object)!
+  const owner = session.get(kind, namespace, name)
+  if (owner === undefined || owner.metadata.deletionTimestamp !== undefined) return false
+  if (findOwnObject(session.storage.listByOwner(kind, namespace, name), owner)?.metadata.uid !== object.metadata.uid)
+    return false
+  if (hasOwnMark(object) || getBoundVolumeName(object) !== undefined) return true
+  return getMarkedUid(object) === undefined && getBoundVolumeName(owner) === undefined
+}
+
+/** Whether a released volume or content retains a host object that is not a copy, so that its deletion gives the data up. */
+function isInRetention(session: Session, kind: StorageKind, object: KubeObject): boolean {
+  const volume = session.volume(getVolumeName(kind, object))
+  return isOriginal(object) && isKept(session, volume) && !hasOwner(session, volume!)
+}
+
 const mountsClaim = (podName: string, volumes: readonly Volume[], claimName: string): boolean =>
   volumes.some((volume) =>
     volume.ephemeral === undefined
       ? volume.persistentVolumeClaim?.claimName === claimName
       : `${podName}-${volume.name}` === claimName,
   )
-
-/** Whether the claim or snapshot that a volume or content refers to exists and is not bound to another one. */
-function hasOwner(session: Session, volume: KubeObject): boolean {
-  const { kind, namespace, name, uid } = ownerOf(volume)
-  const owner = session.get(kind, namespace, name)
-  if (owner === undefined || owner.metadata.uid !== uid) return false
-  const boundTo = getBoundVolumeName(owner)
-  return boundTo === undefined || boundTo === volume.metadata.name
-}
-
-/** Whether the data of a mirrored volume or content has to stay. As in Kubernetes, `Delete` applies only to a released one. */
-function isKept(session: Session, volume: VolumeOrContent | undefined): boolean {
-  if (volume === undefined || !isMirrored(volume)) return false
-  if (hasOwner(session, volume) || isHeldForBackup(volume)) return true
-  const { persistentVolumeReclaimPolicy, deletionPolicy } = volume.spec ?? {}
-  const retains = (persistentVolumeReclaimPolicy ?? deletionPolicy) === 'Retain' || !ownerOf(volume).uid
-  return retains && volume.metadata.deletionTimestamp === undefined
-}

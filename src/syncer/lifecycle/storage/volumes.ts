@@ -38,6 +38,24 @@ export async function applyMirroredVolume(session: Session, desired: VolumeOrCon
   }
 }
 
+/** Creates a mirrored volume or content with its status. @throws StatusError AlreadyExists */
+export async function createMirroredVolume(session: Session, volume: VolumeOrContent): Promise<KubeObject> {
+  const client = exemptWrites(session.tenant.client)
+  const resource = getVolumeResource(ownerOf(volume).kind)
+  await client.create(resource, volume)
+  const patch = { type: 'merge', body: { status: volume.status } } as const
+  return client.patch(resource, volume.metadata.name!, patch, { subresource: 'status' })
+}
+
+/** Retains a mirrored volume or content that has not changed since it was read. @throws StatusError Conflict or NotFound */
+export function setRetainPolicy(session: Session, volume: VolumeOrContent): Promise<KubeObject> {
+  const { kind } = ownerOf(volume)
+  const { name, uid, resourceVersion } = volume.metadata
+  const spec = kind === 'VolumeSnapshot' ? { deletionPolicy: 'Retain' } : { persistentVolumeReclaimPolicy: 'Retain' }
+  const body = { metadata: { uid, resourceVersion }, spec }
+  return exemptWrites(session.tenant.client).patch(getVolumeResource(kind), name!, { type: 'merge', body })
+}
+
 /**
  * Sets the phase of a mirrored volume that has not changed since it was read. A content has no phase.
  *

@@ -3,7 +3,7 @@
  *
  * The PersistentVolume that the tenant sees is built from the claim and its class (./mirrored-volume.ts), so it reveals
  * nothing about the host. ../../lifecycle/storage/retention.ts applies its reclaim policy. If the host claim disappears, the claim becomes
- * Lost, as in Kubernetes: a new, empty volume would hide the data loss.
+ * Lost, as in Kubernetes: a new, empty volume would hide the data loss. It becomes Bound again when the host claim returns.
  */
 import { resources } from '../../../client/resources.ts'
 import { equalJson } from '../../../machinery/equality.ts'
@@ -19,6 +19,7 @@ import { mergeDiff } from '../../translate/merge-patch.ts'
 import { compileFieldCheck, type Fields } from '../../policy/fields.ts'
 import { translateMessage } from '../../translate/event.ts'
 import { translateDataSource, checkDataSource } from './data-source.ts'
+import { describeLoss, hasHostVolume } from './loss.ts'
 import { isBinding, matchRetained } from './matching.ts'
 import { SNAPSHOT_API_GROUP } from './snapshot-api.ts'
 import { findTenantVolume } from './tenant-volumes.ts'
@@ -92,7 +93,7 @@ export const claims: Descriptor = {
       // The claim takes over the host claim of a retained volume.
       if (isBinding(match)) return { absent: undefined }
       const why = isBound(claim)
-        ? describeLoss(claim)
+        ? describeLostClaim(claim)
         : (match?.blocked ?? findRejectedFields(spec, 'spec')[0] ?? checkProvisioning(claim, className, view))
       if (why !== undefined) return { absent: why }
     } else {
@@ -209,11 +210,10 @@ function isShrinking(claim: PersistentVolumeClaim, host: PersistentVolumeClaim):
   return capacity === undefined || requested <= bytesOf(capacity)
 }
 
-/** Every mirrored volume is named after the uid of its first claim, so any other name is that of a tenant-created volume. */
-function describeLoss({ spec: { volumeName } }: PersistentVolumeClaim): string {
-  return volumeName === undefined || volumeName.startsWith('pvc-')
-    ? 'the volume of this claim no longer exists on the host, and its data is lost: delete the claim and create it again'
-    : `spec.volumeName: the PersistentVolume ${volumeName} was deleted or belongs to another claim: create it again, or delete the claim`
+function describeLostClaim(claim: PersistentVolumeClaim): string {
+  return hasHostVolume(claim)
+    ? describeLoss('this claim', 'delete the claim and create it again')
+    : `spec.volumeName: the PersistentVolume ${claim.spec.volumeName} was deleted or belongs to another claim: create it again, and the claim becomes Bound`
 }
 
 /** Returns why the host cannot provision a volume for a claim, or undefined if it can. */

@@ -26,11 +26,13 @@ const RETAINED_INDEX = 'storage-retained'
 export const isRetained = ({ metadata }: KubeObject): boolean =>
   metadata.annotations?.[annotations.name]?.startsWith(RETAINED_PREFIX) === true
 
+/** The name that a provisioner would give to the volume or content of the claim or snapshot with this uid. */
+export const formatVolumeName = (kind: StorageKind, uid: string | undefined): string =>
+  `${kind === 'VolumeSnapshot' ? 'snapcontent' : 'pvc'}-${uid}`
+
 /** The name of the tenant's PersistentVolume or VolumeSnapshotContent that mirrors a host object. */
-export function getVolumeName(kind: StorageKind, { metadata }: KubeObject): string {
-  const prefix = kind === 'VolumeSnapshot' ? 'snapcontent' : 'pvc'
-  return metadata.annotations?.[VOLUME_ANNOTATION] ?? `${prefix}-${metadata.annotations?.[annotations.uid]}`
-}
+export const getVolumeName = (kind: StorageKind, { metadata }: KubeObject): string =>
+  metadata.annotations?.[VOLUME_ANNOTATION] ?? formatVolumeName(kind, metadata.annotations?.[annotations.uid])
 
 /** The annotations that mark the host object `hostName` as retained for a volume. */
 export const createRetainedAnnotations = (volumeName: string, hostName: string): Record<string, string> => ({
@@ -83,6 +85,7 @@ export class HostStorage {
         return taken ? undefined : tenant.placement.sealedName(namespace, name)
       },
       has: (kind, namespace, name) => this.find(kind, tenant, namespace, name) !== undefined,
+      listByOwner: (kind, namespace, name) => list(kind, IDENTITY_INDEX, `${tenant.uid}/${namespace}/${name}`),
       listByVolume: (kind, volumeName) => list(kind, VOLUME_INDEX, `${tenant.uid}/${volumeName}`),
       listRetained: (kind) => list(kind, RETAINED_INDEX, tenant.uid),
     }

@@ -6,6 +6,7 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../../machinery
 import type { TenantView, StorageKind } from '../../types.ts'
 import { identityOf } from '../../identity.ts'
 import { getVolumeName, isRetained } from './host-storage.ts'
+import { describeLoss } from './loss.ts'
 import { ownerOf } from './mirrored-volume.ts'
 import {
   getBoundVolumeName,
@@ -40,7 +41,8 @@ function matchVolume(claim: PersistentVolumeClaim, view: TenantView): Match {
   if (volume === undefined || !isMirrored(volume)) return undefined
   const block = (why: string): Match => ({ blocked: `spec.volumeName: the PersistentVolume ${name} ${why}` })
   const hosts = view.storage.listByVolume('PersistentVolumeClaim', name)
-  if (hosts.length === 0) return block('has no data on the host any more: create the claim without spec.volumeName')
+  if (hosts.length === 0)
+    return { blocked: describeLoss(`the PersistentVolume ${name}`, 'create the claim without spec.volumeName') }
   const owner = ownerOf(volume)
   if (owner.uid === claim.metadata.uid) return { volume, target: volume }
   const ownerName = `${owner.namespace}/${owner.name}`
@@ -107,7 +109,7 @@ function matchContent(snapshot: VolumeSnapshot, view: TenantView): Match {
     blocked: `spec.source.volumeSnapshotContentName: the VolumeSnapshotContent ${name} ${why}`,
   })
   const [host] = view.storage.listByVolume('VolumeSnapshot', volume.metadata.name!)
-  if (host === undefined) return block('has no data on the host any more: take a new snapshot')
+  if (host === undefined) return { blocked: describeLoss(`the VolumeSnapshotContent ${name}`, 'take a new snapshot') }
   const { namespace, name: holder } = identityOf(host)!
   if (!isRetained(host) && ownerOf(target).uid !== snapshot.metadata.uid)
     return block(

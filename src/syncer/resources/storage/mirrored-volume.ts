@@ -6,8 +6,9 @@ import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { parseQuantity } from '../../../machinery/quantity.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../machinery/types/kinds.ts'
-import { annotations } from '../../identity.ts'
-import { getVolumeName } from './host-storage.ts'
+import type { StorageKind, TenantView } from '../../types.ts'
+import { annotations, identityOf } from '../../identity.ts'
+import { getVolumeName, isRetained } from './host-storage.ts'
 import type {
   StorageClass,
   VolumeOrContent,
@@ -117,6 +118,25 @@ export function buildMirroredContent(
       ...(restoreSize !== undefined && { restoreSize: bytesOf(restoreSize) }),
     },
   }
+}
+
+/** Builds a released volume or content with `Retain` from a host object alone, which need not be bound. */
+export function buildRetainedVolume(kind: StorageKind, host: KubeObject, view: TenantView): VolumeOrContent {
+  const { namespace, name, uid } = identityOf(host)!
+  const owner: KubeObject = { metadata: { namespace, name: isRetained(host) ? getVolumeName(kind, host) : name, uid } }
+  if (kind === 'VolumeSnapshot') {
+    const snapshotClass = view.class(
+      'VolumeSnapshotClass',
+      (host as VolumeSnapshot).spec?.volumeSnapshotClassName ?? '',
+    )
+    return buildMirroredContent(owner, host, snapshotClass, undefined, 'Retain')
+  }
+  const claim = host as PersistentVolumeClaim
+  const { accessModes = [], resources, storageClassName = '' } = claim.spec
+  const status = { accessModes, capacity: { storage: resources.requests!.storage! }, ...claim.status }
+  const storageClass = view.class('StorageClass', storageClassName)
+  const volume = buildMirroredVolume(owner as PersistentVolumeClaim, { ...claim, status }, storageClass)
+  return { ...volume, spec: { ...volume.spec, persistentVolumeReclaimPolicy: 'Retain' }, status: { phase: 'Released' } }
 }
 
 const bytesOf = (text: string): number => Number((parseQuantity(text)?.nanos ?? 0n) / 1_000_000_000n)

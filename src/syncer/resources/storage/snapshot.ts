@@ -8,6 +8,7 @@ import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation, TenantUpdate } from '../../types.ts'
 import { getVolumeName } from './host-storage.ts'
+import { describeLoss } from './loss.ts'
 import { isBinding, matchRetained } from './matching.ts'
 import {
   getClaim,
@@ -36,7 +37,7 @@ const SNAPSHOT_TABLE: FieldTable = {
   crdTypes: { 'VolumeSnapshotSpec.source': 'VolumeSnapshotSource' },
 }
 
-const LOST_MESSAGE = 'this snapshot no longer exists on the host: delete it and take a new snapshot'
+const describeLostSnapshot = (): string => describeLoss('this snapshot', 'delete it and take a new snapshot')
 const DEFAULT_CLASS_ANNOTATION = 'snapshot.storage.kubernetes.io/is-default-class'
 
 const isBound = (snapshot: VolumeSnapshot): boolean => snapshot.status?.boundVolumeSnapshotContentName !== undefined
@@ -65,7 +66,7 @@ export const snapshots: Descriptor = {
       if (isBinding(match)) return { absent: undefined }
       if (className !== undefined && view.classOf('VolumeSnapshotClass', className) === 'own')
         return { absent: undefined }
-      if (isBound(snapshot)) return { absent: LOST_MESSAGE }
+      if (isBound(snapshot)) return { absent: describeLostSnapshot() }
       if (claim === undefined)
         return {
           absent:
@@ -133,8 +134,8 @@ export const snapshots: Descriptor = {
   buildLostStatus: (snapshot: VolumeSnapshot, view) =>
     isBound(snapshot) &&
     !isBinding(matchRetained('VolumeSnapshot', snapshot, view)) &&
-    snapshot.status?.error?.message !== LOST_MESSAGE
-      ? { ...snapshot.status, readyToUse: false, error: { message: LOST_MESSAGE } }
+    snapshot.status?.error?.message !== describeLostSnapshot()
+      ? { ...snapshot.status, readyToUse: false, error: { message: describeLostSnapshot() } }
       : undefined,
 }
 
