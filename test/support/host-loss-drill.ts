@@ -156,7 +156,9 @@ function split({ namespaces: all, volumes, claims: saved }: SavedVolumes): Saved
 export async function runHostLossDrill(startSite: () => Promise<Site>): Promise<void> {
   using cli = new Tenantry()
   mkdirSync(join(cli.home, 'bin'))
-  writeFileSync(join(cli.home, 'bin/tenantry'), `#!/bin/sh\nexec "${process.execPath}" "${cli.bin}" "$@"\n`, { mode: 0o755 })
+  writeFileSync(join(cli.home, 'bin/tenantry'), `#!/bin/sh\nexec "${process.execPath}" "${cli.bin}" "$@"\n`, {
+    mode: 0o755,
+  })
   const { clusters, volumes, restoreData } = await (async () => {
     await using lost = await startSite()
     return await populate(cli, lost)

@@ -38,6 +38,19 @@ test('the backup format round-trips, including concatenated files', async () => 
   assert.deepEqual(await read(one, one), [...whole, ...whole])
 })
 
+test('the backup reader returns the class, the namespace labels and the settings of a stored backup', async () => {
+  const [{ head: stored }] = await Array.fromAsync(
+    readBackup([readFileSync(join(import.meta.dirname, 'testdata/with-settings.backup'))]),
+  )
+  assert.deepEqual(
+    [stored.class.name, stored.class.spec.namespaceSelector],
+    ['gold', { matchLabels: { tier: 'gold' } }],
+  )
+  assert.deepEqual(stored.namespaceLabels, { tier: 'gold' })
+  const isolation = { podSecurity: 'restricted', networkPolicy: { enabled: true }, quota: { pods: '5' } }
+  assert.deepEqual(stored.settings, { isolation, rules: {} })
+})
+
 test('the backup reader rejects an invalid file and names the cause', async () => {
   const a = line('core/configmaps/d/a')
   const whole = formatHeader(head) + a + formatTrailer(1)
@@ -49,6 +62,9 @@ test('the backup reader rejects an invalid file and names the cause', async () =
     [formatHeader(head) + a, /truncated/],
     [whole.slice(0, -1), /truncated/],
     [whole.replace('"version":1', '"version":2'), /has format version 2, but this release reads only up to version 1/],
+    [whole.replace('"state"', '"class":{"name":"gold"},"state"'), /header is missing or invalid/],
+    [whole.replace('"state"', '"namespaceLabels":{"a":"b; id"},"state"'), /header is missing or invalid/],
+    [whole.replace('"state"', '"settings":{"isolation":[]},"state"'), /header is missing or invalid/],
     [formatHeader(head) + a + formatTrailer(2), /counts 2 objects, but the file has 1/],
     [formatHeader(head) + a + a + formatTrailer(2), /out of order/],
     [formatHeader(head) + line('core/configmaps/d/b') + a + formatTrailer(2), /out of order/],

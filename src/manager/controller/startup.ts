@@ -125,7 +125,10 @@ export function warnAboutOrphans(
     if (states.isDeleted(toStateId(id))) {
       orphans ??= new Set(states.listOrphans())
       if (orphans.has(id))
-        log.warn(`the host has objects of a deleted virtual cluster: run "tenantry orphans --delete ${id}"`, fields)
+        log.warn(
+          `the host has objects of a deleted virtual cluster: restore its backup to use them, or run "tenantry orphans --delete ${id}"`,
+          fields,
+        )
       continue
     }
     const namesakes = [...owners].filter((of) => named.has(of))
@@ -133,8 +136,8 @@ export function warnAboutOrphans(
     if (known.has(id) || namesakes.some((of) => named.get(of) === undefined)) continue
     const problem =
       namesakes.length === 0
-        ? 'a virtual cluster that does not exist: recreate the VirtualCluster to adopt them, or'
-        : 'an earlier virtual cluster of this name: if they are not needed,'
+        ? 'a virtual cluster that does not exist: restore its backup or recreate the VirtualCluster to adopt them, or'
+        : 'an earlier virtual cluster of this name: to use them, delete the current one and restore a backup of the earlier one; if they are not needed,'
     log.warn(`the host has objects of ${problem} delete the objects with the label ${labels.cluster}=${id}`, fields)
   }
 }
