@@ -4,6 +4,7 @@ import { gzip } from 'pako'
 import { buildClusterctlFiles } from '../../src/install/clusterctl.ts'
 import { withReleasedImage } from '../../src/install/image.ts'
 import { renderObjects } from '../../src/install/objects.ts'
+import { withStoredOptions } from '../../src/install/stored-options.ts'
 import { resolveOptions } from '../../src/install/values.ts'
 import { dumpYaml } from '../../src/machinery/codec/yaml/dump.ts'
 import { DEFAULT_NAMESPACE } from '../../src/operations/virtual-clusters.ts'
@@ -22,7 +23,7 @@ export function buildManifests({ version, image }: Release): Map<string, string>
   const place = { namespace: DEFAULT_NAMESPACE, version }
   const objects = [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: place.namespace } },
-    ...renderObjects(options, { ...place, serves: () => false }),
+    ...withStoredOptions(renderObjects(options, { ...place, serves: () => false }), {}, place),
   ]
   // clusterctl reads the files of both providers from one GitHub release. Their metadata.yaml is the same.
   const providers = Object.entries(buildClusterctlFiles(options, place))

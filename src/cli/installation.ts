@@ -1,12 +1,27 @@
 /** The options that `install` and `uninstall` share: the cluster, the namespace and the values. */
 import { readBuildInfo } from '../build/info.ts'
 import { parseImage, withReleasedImage } from '../install/image.ts'
+import { applyChange, type OptionChange } from '../install/option-change.ts'
+import { describeDifference } from '../install/option-text.ts'
 import { OPTIONS, optionNames } from '../install/options.ts'
 import { SetError, type Values } from '../install/set.ts'
-import { buildOptionSchema, resolveOptions, mergeSources, OptionError, type Options } from '../install/values.ts'
+import type { StoredOptions } from '../install/stored-options.ts'
+import {
+  buildOptionSchema,
+  resolveOption,
+  resolveOptions,
+  mergeSources,
+  OptionError,
+  toChosenOptions,
+  toValues,
+  type ChosenOptions,
+  type Options,
+} from '../install/values.ts'
 import { isObject } from '../machinery/json-value.ts'
 import { readString, readStrings, type Command, type Input } from './command.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
+import { readOwnVersion } from '../operations/version.ts'
+import { printMessage } from './output.ts'
 import { describeFile, readSettings } from './user-file.ts'
 
 export const clusterOptions: Command['options'] = {
@@ -31,7 +46,7 @@ export const valueOptions: Command['options'] = {
     type: 'string',
     value: 'IMAGE',
     description: 'the image to run, with its tag or digest',
-    default: 'the image of this release; a clone has none',
+    default: 'the stored image, else that of this release; a clone has none',
   },
   set: { type: 'string', value: 'KEY=VALUE,…', description: 'set a value, as with helm --set', multiple: true },
   'set-string': {
@@ -41,6 +56,13 @@ export const valueOptions: Command['options'] = {
     multiple: true,
   },
   values: { type: 'string', short: 'f', value: 'FILE', description: 'YAML file with values', multiple: true },
+  unset: {
+    type: 'string',
+    value: 'KEY,…',
+    description: 'drop a stored option, so that its default applies',
+    multiple: true,
+  },
+  'reset-values': { type: 'boolean', description: 'drop all stored options, and use only those of this command' },
 }
 
 /** Every option with its default, for help. */
@@ -53,21 +75,59 @@ export const valueHelp: NonNullable<Command['extraHelp']> = [
   }),
 ]
 
-/** @throws CliError if a value is invalid */
-export function readInstallOptions(input: Input): Options {
+/** Reads the flags that change options, and validates what does not depend on the stored options. @throws CliError */
+export function readOptionChange(input: Input): OptionChange {
   const image = readString(input, 'image')
-  try {
+  return explainOptionErrors(HELP_HINT, () => {
     const given = mergeSources({
       files: readStrings(input, 'values').map(readValuesFile),
       set: readStrings(input, 'set'),
       setString: readStrings(input, 'set-string'),
       schema: buildOptionSchema(),
     })
-    const all = image === undefined ? given : mergeSources({ files: [given, { image: { ...parseImage(image) } }] })
-    return resolveOptions(withReleasedImage(all, readBuildInfo().image))
+    const change = {
+      set: toChosenOptions(
+        image === undefined ? given : mergeSources({ files: [given, { image: { ...parseImage(image) } }] }),
+      ),
+      unset: readStrings(input, 'unset').flatMap((names) => names.split(',')),
+      resets: input.options['reset-values'] === true,
+    }
+    const own = applyChange(undefined, { ...change, unset: [] }, readOwnVersion())
+    for (const name of optionNames) resolveOption(name, own[name])
+    return change
+  })
+}
+
+export interface Selection {
+  /** The options to store. */
+  readonly chosen: ChosenOptions
+  /** The same options with the defaults of this release. */
+  readonly options: Options
+}
+
+/** Applies the flags to the options of the installation, and prints the difference. @throws CliError */
+export function selectOptions(installed: StoredOptions | undefined, change: OptionChange): Selection {
+  const hint =
+    installed === undefined || change.resets
+      ? HELP_HINT
+      : 'The installation keeps its options: --set changes one, --unset KEY drops one, and --reset-values drops all.'
+  return explainOptionErrors(hint, () => {
+    const chosen = applyChange(installed, change, readOwnVersion())
+    const options = resolveOptions(withReleasedImage(toValues(chosen), readBuildInfo().image))
+    if (installed !== undefined)
+      for (const line of describeDifference(installed.options, chosen, change.set)) printMessage(line)
+    return { chosen, options }
+  })
+}
+
+const HELP_HINT = 'Run "tenantry help install" to list all options.'
+
+function explainOptionErrors<T>(hint: string, read: () => T): T {
+  try {
+    return read()
   } catch (error) {
     if (error instanceof OptionError || error instanceof SetError)
-      throw new CliError(error.message, exitCodes.usage, 'Run "tenantry help install" to list all options.')
+      throw new CliError(error.message, exitCodes.usage, hint)
     throw error
   }
 }

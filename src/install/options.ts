@@ -150,7 +150,7 @@ export const OPTIONS = {
     type: 'text',
     default: '',
     about:
-      'Move the data between the volume and the database before the manager starts: postgres or sqlite. Remove it afterwards.',
+      'Move the data between the volume and the database before the manager starts: postgres or sqlite. Unset it afterwards.',
     pattern: '^(postgres|sqlite)?$',
     like: 'postgres or sqlite',
   },

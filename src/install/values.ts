@@ -58,17 +58,39 @@ export function buildOptionSchema(prefix = ''): TypeSchema {
 
 export type Options = ReadonlyMap<OptionName, Json>
 
+/** The values that a user has chosen, without defaults, by the name of their option. A later release has more names. */
+export type ChosenOptions = Readonly<Record<string, Json>>
+
+/** @throws OptionError for an unknown option */
+export function toChosenOptions(given: Values): ChosenOptions {
+  rejectUnknown(given, '')
+  return Object.fromEntries(
+    optionNames.flatMap((name) => {
+      const value = getAtPath(given, name)
+      return value === undefined ? [] : [[name, value]]
+    }),
+  )
+}
+
+export function toValues(chosen: ChosenOptions): Values {
+  const nest = ([name, value]: [string, Json]): Json =>
+    name.split('.').reduceRight<Json>((inner, key) => ({ [key]: inner }), value)
+  return mergeSources({ files: Object.entries(chosen).map(nest) as Values[] })
+}
+
+/** Applies the default and validates the value. @throws OptionError */
+export function resolveOption(name: OptionName, given: Json | undefined): Json {
+  const spec: OptionSpec = OPTIONS[name]
+  const value = withDefault(given, spec.default)
+  const wrong = validateValue(spec, value)
+  if (wrong !== undefined) throw new OptionError(`${name} ${wrong}`)
+  return value ?? (spec.type === 'texts' || spec.type === 'objects' ? [] : {})
+}
+
 /** Applies the defaults and validates every option. @throws OptionError */
 export function resolveOptions(given: Values): Options {
-  rejectUnknown(given, '')
-  const out = new Map<OptionName, Json>()
-  for (const name of optionNames) {
-    const spec: OptionSpec = OPTIONS[name]
-    const value = withDefault(getAtPath(given, name), spec.default)
-    const wrong = validateValue(spec, value)
-    if (wrong !== undefined) throw new OptionError(`${name} ${wrong}`)
-    out.set(name, value ?? (spec.type === 'texts' || spec.type === 'objects' ? [] : {}))
-  }
+  const chosen = toChosenOptions(given)
+  const out = new Map(optionNames.map((name) => [name, resolveOption(name, chosen[name])]))
   if (out.get('database.migrateTo') !== '' && out.get('database.existingSecret') === '')
     throw new OptionError('database.migrateTo needs database.existingSecret')
   if (out.get('replicas') !== 1 && out.get('database.existingSecret') === '')
@@ -131,7 +153,7 @@ function findLeafKey(name: string, value: Json): string {
 }
 
 /** Suggests a known option with the same last segment. */
-function suggestOption(name: string): string {
+export function suggestOption(name: string): string {
   const last = (text: string) => text.split('.').at(-1)!.toLowerCase()
   const near = optionNames.find((known) => last(known) === last(name))
   return near === undefined ? '' : `; did you mean ${near}?`

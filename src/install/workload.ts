@@ -132,6 +132,8 @@ export const buildSpreadAffinity = (selector: Members): Members => ({
   },
 })
 
+export const MANAGER_AFFINITY = buildSpreadAffinity(SELECTOR)
+
 const hasAuditVolume = given('audit.existingClaim')
 const hasBackupVolume = given('backup.existingClaim')
 
@@ -228,7 +230,7 @@ export const manager: Members = {
         priorityClassName,
         nodeSelector: ifGiven('nodeSelector'),
         tolerations: ifGiven('tolerations'),
-        affinity: when(given('affinity'), option('affinity'), when(hasDatabase, buildSpreadAffinity(SELECTOR))),
+        affinity: when(given('affinity'), option('affinity'), when(hasDatabase, MANAGER_AFFINITY)),
         imagePullSecrets: when(given('image.pullSecrets'), [each('image.pullSecrets', { name: item })]),
         securityContext: {
           runAsNonRoot: true,

@@ -5,7 +5,8 @@ import { explainUntestedHost, listServedApis, parseMinorVersion, readVersion } f
 import { isEscalationPolicy, formatObjectRef } from '../install/kinds.ts'
 import { readManagerDefaults } from '../install/manager-defaults.ts'
 import { renderObjects, type InstallTarget } from '../install/objects.ts'
-import type { Options } from '../install/values.ts'
+import { withStoredOptions } from '../install/stored-options.ts'
+import type { ChosenOptions, Options } from '../install/values.ts'
 import { waitForManager } from '../install/wait.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
@@ -16,6 +17,8 @@ import type { LabeledHost } from './virtual-clusters.ts'
 interface InstallRequest {
   readonly namespaceObject: KubeObject
   readonly version: string
+  /** The options to store for the next upgrade. */
+  readonly chosen: ChosenOptions
   readonly dryRun: boolean
   /** Whether to take over the fields of other field managers. */
   readonly force: boolean
@@ -25,7 +28,7 @@ interface InstallRequest {
 export async function applyInstallation(
   host: LabeledHost,
   options: Options,
-  { namespaceObject, version, dryRun, force }: InstallRequest,
+  { namespaceObject, version, chosen, dryRun, force }: InstallRequest,
 ): Promise<readonly KubeObject[]> {
   const namespace = namespaceObject.metadata.name!
   const createsRbac = options.get('rbac.create') === true && options.get('rights.install') === true
@@ -37,7 +40,7 @@ export async function applyInstallation(
     if (untested !== undefined) host.notify(`warning: ${untested}`)
     const minor = parseMinorVersion(hostVersion)
     const place: InstallTarget = { namespace, version, minor, serves: (api) => apis.has(api) }
-    const objects = renderObjects(options, place)
+    const objects = withStoredOptions(renderObjects(options, place), chosen, place)
     for (const { apiVersion, kind } of objects)
       if (apiVersion!.includes('/') && !apis.has(apiVersion!))
         throw new CliError(
@@ -47,12 +50,17 @@ export async function applyInstallation(
         )
     const existing = await findExisting(host.client, objects, namespace)
     await ensureNamespace(host, namespaceObject, dryRun)
+    // The options are applied last, so that a rejected upgrade stores nothing. A first installation has none to lose,
+    // and its retry needs them.
+    const isFirst = !existing.some((one) => one?.kind === 'StatefulSet') && existing.at(-1) === undefined
+    if (isFirst && !dryRun) await applyAll(host.client, objects.slice(-1), [], {})
     const applied = await applyAll(host.client, objects, existing, {
       dryRun,
       force,
       onDone: (object, what) => host.notify(`${formatObjectRef(object)} ${what}${dryRun ? ' (dry run)' : ''}`),
     })
-    for (const { object, holds } of await listLeftovers(host.client, namespace, objects)) {
+    const leftovers = await listLeftovers(host.client, namespace, objects)
+    for (const { object, holds } of leftovers) {
       // The host administrator manages the RBAC objects.
       if (!createsRbac && object.apiVersion?.startsWith('rbac.') === true) continue
       // The CRD stays when it is managed separately, and so does its policy.
@@ -62,6 +70,13 @@ export async function applyInstallation(
       else if (!dryRun) await deleteObject(host.client, object)
       if (holds === undefined) host.notify(`${formatObjectRef(object)} removed${dryRun ? ' (dry run)' : ''}`)
     }
+    if (
+      options.get('crd.install') === false &&
+      leftovers.some(({ object }) => object.kind === 'CustomResourceDefinition')
+    )
+      host.notify(
+        'warning: crd.install is false, so the CRDs and their admission policies are not upgraded. To upgrade them after a rollback, add --unset crd.install',
+      )
     if (!hasPolicy && !dryRun) await removeUnownedPolicy(host.client)
     if (hasPolicy && !objects.some(isEscalationPolicy)) await warnAboutPolicy(host, options)
     return applied

@@ -14,6 +14,7 @@ import { getEffectiveSpec } from '../manager/api/effective-spec.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { DELETION_POLICY_NAME } from '../manager/escalation/deletion-policy.ts'
 import { CliError, exitCodes, toCliError } from './errors.ts'
+import { keepInstalledOptions } from './installed-options.ts'
 import type { LabeledHost } from './virtual-clusters.ts'
 
 interface UninstallRequest {
@@ -41,6 +42,7 @@ export async function uninstall(
       clusters.forEach(rejectProtected)
       await deleteAll({ ...host, client: own }, clusters, timeoutSeconds)
     }
+    await keepInstalledOptions(host, namespace)
     // The CRDs go before the manager, so that no virtual cluster is created without one. The policy would keep them.
     const {
       policy = [],
@@ -158,7 +160,8 @@ async function deleteAll(
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const late = (): void => {
     const names = [...left.values()].slice(0, MAX_LISTED_NAMES).join(', ')
-    const hint = 'Deletion needs a running manager. Run "tenantry install" to see why it is not running.'
+    const hint =
+      'Deletion needs a running manager. To see why it is not running, describe the pod tenantry-0 and read its log.'
     reject(new CliError(`virtual clusters still exist after ${timeout} s: ${names}`, exitCodes.timeout, hint))
   }
   const timer = setTimeout(late, timeout * 1000)

@@ -5,12 +5,15 @@ import { buildClusterctlConfig, buildClusterctlFiles } from '../../install/clust
 import { readManagerDefaults } from '../../install/manager-defaults.ts'
 import { usesVolume } from '../../install/database.ts'
 import { renderObjects } from '../../install/objects.ts'
+import { withStoredOptions, type StoredOptions } from '../../install/stored-options.ts'
+import type { Options } from '../../install/values.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { applyInstallation, waitForRollout } from '../../operations/install.ts'
-import { readSeconds, readString, type Command } from '../command.ts'
+import { readInstalledOptions, UnknownOptionsError } from '../../operations/installed-options.ts'
+import { readSeconds, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError } from '../../operations/errors.ts'
 import { openCluster } from '../host.ts'
-import { clusterOptions, readInstallOptions, valueHelp, valueOptions } from '../installation.ts'
+import { clusterOptions, readOptionChange, selectOptions, valueHelp, valueOptions } from '../installation.ts'
 import { printMessage } from '../output.ts'
 import { DEFAULT_NAMESPACE } from '../../operations/virtual-clusters.ts'
 import { describeImageBuild, findUnpublishedImage, lacksImage } from '../../operations/unpublished-image.ts'
@@ -18,7 +21,7 @@ import { readOwnVersion } from '../../operations/version.ts'
 
 export const command: Command = {
   name: 'install',
-  summary: 'install the manager on a cluster, or upgrade it',
+  summary: 'install the manager on a cluster, or upgrade it with its stored options',
   usage: 'install [OPTIONS]',
   options: {
     ...clusterOptions,
@@ -60,6 +63,7 @@ export const command: Command = {
   examples: [
     'tenantry install --image registry.example/tenantry:0.1.0',
     'tenantry install --context production --set persistence.size=50Gi,persistence.storageClass=fast',
+    'tenantry install --unset dns.replicas',
     'tenantry install --dry-run > tenantry.yaml',
     'tenantry install --clusterctl ./providers --image registry.example/tenantry:0.1.0',
   ],
@@ -68,43 +72,45 @@ export const command: Command = {
     const namespace = readString(input, 'namespace') ?? DEFAULT_NAMESPACE
     const timeout = readSeconds(input, 'timeout') ?? 300
     const format = readString(input, 'output')
-    const options = readInstallOptions(input)
+    const change = readOptionChange(input)
     const version = readOwnVersion()
-    const hasPolicy = options.get('escalationPolicy.enabled') === true
-    if (hasPolicy && readManagerDefaults(options).isolation === undefined)
-      printMessage(
-        'warning: --isolation in extraArgs is neither a profile nor inline YAML, so the escalation policy does not know the defaults and requires the verb "escalate" for any spec.isolation',
-      )
-    const unpublished = readString(input, 'image') === undefined ? findUnpublishedImage(options, version) : undefined
-    const noImage = `this build is not a release, so no registry has its default image ${unpublished}`
-    const warnAboutImage = (): void => {
-      if (unpublished !== undefined) printMessage(`warning: ${noImage}\n${describeImageBuild(version)}`)
-    }
     const directory = readString(input, 'clusterctl')
     if (directory !== undefined) {
-      warnAboutImage()
+      const { options } = selectOptions(undefined, change)
+      warnAboutOptions(options, version)
+      printMessage('the provider files have only the options of this command; for an upgrade, repeat all options')
       writeProviders(resolve(directory), buildClusterctlFiles(options, { namespace, version }), version)
       return exitCodes.ok
     }
-    if (options.get('persistence.enabled') === false && options.get('database.existingSecret') === '')
-      printMessage("warning: without persistence every virtual cluster is lost when the manager's pod is deleted")
     const namespaceObject: KubeObject = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
     if (readString(input, 'dry-run') === 'client') {
-      warnAboutImage()
+      const { chosen, options } = selectOptions(
+        change.resets ? undefined : await readIfReachable(input, namespace),
+        change,
+      )
+      warnAboutOptions(options, version)
+      const place = { namespace, version, serves: () => false }
       printObjects(
-        [namespaceObject, ...renderObjects(options, { namespace, version, serves: () => false })],
+        [namespaceObject, ...withStoredOptions(renderObjects(options, place), chosen, place)],
         format ?? 'yaml',
       )
       return exitCodes.ok
     }
     const dryRun = readString(input, 'dry-run') === 'server'
     await using host = await openCluster(input)
+    const { chosen, options } = selectOptions(await readInstalledOptions(host, namespace, change.resets), change)
+    const unpublished = findUnpublishedImage(options, version)
     if (unpublished !== undefined && !dryRun && (await lacksImage(host.client, unpublished)))
-      throw new CliError(`--image is required: ${noImage}`, exitCodes.usage, describeImageBuild(version))
-    warnAboutImage()
+      throw new CliError(
+        `--image is required: ${NO_IMAGE} ${unpublished}`,
+        exitCodes.usage,
+        describeImageBuild(version),
+      )
+    warnAboutOptions(options, version)
     const applied = await applyInstallation(host, options, {
       namespaceObject,
       version,
+      chosen,
       dryRun,
       force: input.options['force-conflicts'] === true,
     })
@@ -120,6 +126,36 @@ export const command: Command = {
     printMessage(`tenantry ${version} is ready; next: tenantry create NAME`)
     return exitCodes.ok
   },
+}
+
+const NO_IMAGE = 'this build is not a release, so no registry has its default image'
+
+function warnAboutOptions(options: Options, version: string): void {
+  if (options.get('escalationPolicy.enabled') === true && readManagerDefaults(options).isolation === undefined)
+    printMessage(
+      'warning: --isolation in extraArgs is neither a profile nor inline YAML, so the escalation policy does not know the defaults and requires the verb "escalate" for any spec.isolation',
+    )
+  if (options.get('persistence.enabled') === false && options.get('database.existingSecret') === '')
+    printMessage("warning: without persistence every virtual cluster is lost when the manager's pod is deleted")
+  const unpublished = findUnpublishedImage(options, version)
+  if (unpublished !== undefined) printMessage(`warning: ${NO_IMAGE} ${unpublished}\n${describeImageBuild(version)}`)
+}
+
+/** Manifests can be printed without a host. Where there is one, they must not drop its options. */
+async function readIfReachable(input: Input, namespace: string): Promise<StoredOptions | undefined> {
+  let isConfigured = (readString(input, 'kubeconfig') ?? readString(input, 'context')) !== undefined
+  try {
+    await using host = await openCluster(input)
+    isConfigured = true
+    return await readInstalledOptions(host, namespace, false)
+  } catch (error) {
+    if (error instanceof UnknownOptionsError || !(error instanceof CliError)) throw error
+    if (isConfigured)
+      printMessage(
+        `warning: ${error.message}\nThe objects have only the options of this command, so applying them would drop those of an existing installation. With --reset-values, the command does not read the host.`,
+      )
+    return undefined
+  }
 }
 
 function writeProviders(directory: string, files: Readonly<Record<string, string>>, version: string): void {
