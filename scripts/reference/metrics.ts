@@ -23,6 +23,7 @@ import {
   registerClassMetric,
   registerOrphanMetric,
   registerReconcileMetric,
+  registerWeakeningMetric,
   syncerMetrics,
 } from '../../src/manager/metrics.ts'
 import { registerThreadMetric } from '../../src/apiserver/large/thread.ts'
@@ -60,6 +61,7 @@ export function ofProcess(): readonly Metric[] {
   registerReconcileMetric(registry, () => 0)
   registerEngineMetrics(registry, () => 0)
   registerExitMetric(registry)
+  registerWeakeningMetric(registry)
   registerAdmissionMetrics(registry, () => assert.fail('only names are read'))
   budgetMetrics(registry, () => assert.fail('only names are read'))
   registerReplicaMetrics(registry, assert.fail, assert.fail)

@@ -143,6 +143,15 @@ const ALERTS: readonly Alert[] = [
     advice: 'Follow status.deletionBlocked.message of the VirtualCluster.',
   },
   {
+    name: 'SettingsWeakened',
+    severity: 'warning',
+    pending: '1m',
+    expr: toQuery(`time() - tenantry_settings_weakened_timestamp_seconds{OWN} < ${NOTICE_SECONDS}`),
+    summary: 'A manager has started with weaker isolation defaults or host rules than the previous one.',
+    advice:
+      'The event SettingsWeakened and the log name the settings. Unless that was intended, put the earlier flags back into extraArgs.',
+  },
+  {
     name: 'StoreRestored',
     severity: 'warning',
     pending: '1m',

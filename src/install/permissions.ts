@@ -46,7 +46,12 @@ const LEASES = { group: 'coordination.k8s.io', resources: ['leases'] } as const
 export const LEASE_PERMISSIONS: readonly Permission[] = [
   { ...LEASES, verbs: ['create'], purpose: 'creates the Lease for leader election' },
   { ...LEASES, names: [MANAGER_LEASE_NAME], verbs: ['get', 'patch'], purpose: 'renews the Lease for leader election' },
-  { ...LEASES, names: [STORE_LEASE_NAME], verbs: ['get', 'patch'], purpose: 'notices that its store was restored' },
+  {
+    ...LEASES,
+    names: [STORE_LEASE_NAME],
+    verbs: ['get', 'patch'],
+    purpose: 'notices that its store was restored, or that its settings are weaker than before',
+  },
   {
     ...LEASES,
     names: [MANAGER_LEASE_NAME],

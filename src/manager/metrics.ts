@@ -153,3 +153,12 @@ export function budgetMetrics(registry: Registry, getBudget: () => MemoryBudget)
     () => getBudget().waitingCount,
   )
 }
+
+/** Returns a function that takes the time in milliseconds. */
+export function registerWeakeningMetric(registry: Registry): (at: number) => void {
+  const gauge = registry.gauge({
+    name: 'tenantry_settings_weakened_timestamp_seconds',
+    help: 'When a manager started with weaker defaults or rules than the previous one; 0 if never, or if they are back.',
+  })
+  return (at) => gauge.set(at / 1000)
+}

@@ -30,6 +30,10 @@ export interface ManagerOptions extends EscalationOptions {
   readonly installation?: string
   createCoordinator(callbacks: CoordinatorCallbacks): Coordinator
   readonly monitor?: InstallationMonitor
+  /** Gets the time in milliseconds at which the settings were weakened, or 0. @default they are not compared */
+  readonly reportWeakening?: ((at: number) => void) | undefined
+  /** Whether the host runs in this process, and shares its store. @default false */
+  readonly hasEmbeddedHost?: boolean
   readonly budget: MemoryBudget
   readonly trafficMetrics: TrafficMetrics
   readonly countEngineMove: (to: EngineName) => void

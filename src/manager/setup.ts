@@ -41,6 +41,7 @@ import {
   registerClassMetric,
   registerOrphanMetric,
   registerReconcileMetric,
+  registerWeakeningMetric,
   syncerMetrics,
 } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
@@ -274,6 +275,10 @@ export function createManager({
     fairShare: runtime.fairShare,
     watchdog,
     monitor: new InstallationMonitor(runtime.registry, ownsProcess),
+    // An embedded host in memory has no earlier manager.
+    reportWeakening:
+      store === 'memory' && embedded !== undefined ? undefined : registerWeakeningMetric(runtime.registry),
+    hasEmbeddedHost: embedded !== undefined,
     host,
     escalationPolicy,
     ...(storeLimitBytes !== undefined && { storeLimitBytes }),

@@ -32,6 +32,7 @@ import type { ReconcileContext } from './runtime/context.ts'
 import { StatusWriter } from './runtime/status-writer.ts'
 import { startLoadSampling } from './controller/load-sampling.ts'
 import { startUsageUpdates } from './controller/usage-status.ts'
+import { checkSettings } from './controller/weaker-settings.ts'
 import { getUid } from './api/ids.ts'
 import { watchVirtualClusters } from './api/informer.ts'
 import { readHostId } from './state/host-id.ts'
@@ -69,6 +70,8 @@ export async function startManager(parts: ManagerParts): Promise<void> {
   const candidate = { namespace, data, version, capabilities, ...(place !== undefined && { place }) }
   await step(coordinator.join(candidate, signal))
   claimDataFormat(coordinator.registry, log)
+  const { reportWeakening } = parts.options
+  reportWeakening?.(await step(checkSettings({ ...parts.options, namespace, entries: coordinator.registry })))
   await step(retryTransient(() => reconcilePolicy(parts.options)))
   await step(parts.replication?.start(() => parts.enqueueAll(parts.dns.listOwners())))
   await step(

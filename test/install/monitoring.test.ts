@@ -99,7 +99,10 @@ test(
     const { child } = await replicas.start(1)
     await replicas.host.create('team')
     await replicas.host.phase('team', 'Running')
-    await eventually('the first mark', () => client.get(resources.leases, 'tenantry-store', { namespace: 'default' }))
+    await eventually('the first mark', async () => {
+      const { metadata } = await client.get(resources.leases, 'tenantry-store', { namespace: 'default' })
+      return metadata.annotations['tenantry.dev/store-mark']
+    })
     const dump = dumpDatabase(replicas.url)
     await end(child, 'SIGTERM')
     await query(replicas.url, `DROP SCHEMA tenantry CASCADE; ${dump}`)

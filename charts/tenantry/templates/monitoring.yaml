@@ -134,6 +134,15 @@ spec:
             summary: A VirtualCluster was deleted, perhaps by accident, and the manager keeps its data.
             description: Follow status.deletionBlocked.message of the VirtualCluster.
             runbook_url: docs/operations/monitoring.md#alerts
+        - alert: TenantrySettingsWeakened
+          expr: {{ printf "time() - tenantry_settings_weakened_timestamp_seconds{job=\"tenantry-manager\",namespace=\"%v\"} < 86400" .Release.Namespace | toJson }}
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: A manager has started with weaker isolation defaults or host rules than the previous one.
+            description: The event SettingsWeakened and the log name the settings. Unless that was intended, put the earlier flags back into extraArgs.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryStoreRestored
           expr: {{ printf "time() - tenantry_store_restore_timestamp_seconds{job=\"tenantry-manager\",namespace=\"%v\"} < 86400" .Release.Namespace | toJson }}
           for: 1m

@@ -28,13 +28,17 @@ export function formatCelLiteral(value: unknown): string {
 
 /** Reports whether a literal means these defaults, however it spells its quantities. */
 export function describesDefaults(literal: string, defaults: PolicyDefaults): boolean {
-  const json = literal.replaceAll(/("(?:[^"\\]|\\.)*")|dyn\(|\)/g, '$1')
   try {
-    return equalJson(normalize(parseJson(json) as PolicyDefaults), normalize(defaults))
+    return equalJson(normalize(parseLiteral(literal)), normalize(defaults))
   } catch {
     // The literal was edited by hand, or holds defaults that no manager accepts.
     return false
   }
+}
+
+/** @throws Error if the literal was edited by hand */
+export function parseLiteral(literal: string): PolicyDefaults {
+  return parseJson(literal.replaceAll(/("(?:[^"\\]|\\.)*")|dyn\(|\)/g, '$1')) as PolicyDefaults
 }
 
 function normalize({ isolation, sandboxClass, storeLimit }: PolicyDefaults): object {

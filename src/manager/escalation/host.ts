@@ -6,11 +6,11 @@ import { parseJson } from '../../machinery/codec/json.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { isSuperset, getInstallationNamespace } from '../api/install-crd.ts'
-import { DEFAULT_STORE_LIMIT } from '../api/store-limit.ts'
+import { DEFAULT_STORE_LIMIT, parseBytes } from '../api/store-limit.ts'
 import { INSTALLATION_ANNOTATION } from '../api/virtual-cluster.ts'
-import type { IsolationDefaults } from '../isolation/profiles.ts'
+import { validateIsolationDefaults, type IsolationDefaults } from '../isolation/profiles.ts'
 import { getInstalledSpec } from './class-policy.ts'
-import { describesDefaults, formatCelLiteral, type PolicyDefaults } from './defaults.ts'
+import { describesDefaults, formatCelLiteral, parseLiteral, type PolicyDefaults } from './defaults.ts'
 import { DELETION_POLICY_NAME, DELETION_POLICY_PARTS } from './deletion-policy.ts'
 import { FORK_POLICY_NAME, FORK_POLICY_PARTS } from './fork-policy.ts'
 import { hasVariables, removeVariables, toleratesVariables } from './host-variables.ts'
@@ -52,6 +52,29 @@ export async function inspectPolicy(host: Client, defaults: PolicyDefaults): Pro
     isSuperset(getInstalledSpec(policy), buildPolicySpec(literal, hasVariables(policy) ? 'variables' : 'inline')) &&
     isSuperset(binding['spec'], BINDING_SPEC)
   return isCurrent ? 'current' : 'different'
+}
+
+/** Returns the defaults that the policy was written for, as far as the client can read them. */
+export async function readPolicyDefaults(
+  host: Client,
+): Promise<{ readonly isolation?: IsolationDefaults; readonly storeLimitBytes?: number }> {
+  if (host.namespaces !== undefined) return {}
+  const policy = await unlessForbidden(ignoreNotFound(host.get(POLICIES, POLICY_NAME)))
+  const literal = policy && findDefaults(policy)
+  if (literal === undefined) return {}
+  try {
+    const { isolation, sandboxClass, storeLimit } = parseLiteral(literal)
+    const storeLimitBytes = parseBytes(storeLimit)
+    return {
+      ...(isolation && {
+        isolation: { ...validateIsolationDefaults(isolation), ...(sandboxClass !== '' && { sandbox: sandboxClass }) },
+      }),
+      ...(storeLimitBytes !== undefined && { storeLimitBytes }),
+    }
+  } catch {
+    // reconcilePolicy reports a policy that was edited by hand.
+    return {}
+  }
 }
 
 export interface EscalationOptions {

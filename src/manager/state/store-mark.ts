@@ -8,6 +8,7 @@ import { resources } from '../../client/resources.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { isReason } from '../../machinery/status.ts'
 import type { RegistryEntries } from './registry-entries.ts'
 
 export const STORE_LEASE_NAME = 'tenantry-store'
@@ -56,12 +57,21 @@ export async function advanceStoreMark(options: StoreMarkOptions, now: number): 
         usedUntil: timestamp(seenAt),
       },
     )
-  const body = {
-    metadata: { name: STORE_LEASE_NAME, annotations: { [MARK_ANNOTATION]: `${installation}/${next.writtenAt}` } },
-  }
-  const patched = await ignoreNotFound(
-    host.patch(resources.leases, STORE_LEASE_NAME, { type: 'merge', body }, { namespace }),
-  )
-  if (patched === undefined) await host.create(resources.leases, body, { namespace })
+  await annotateStoreLease(host, namespace, { [MARK_ANNOTATION]: `${installation}/${next.writtenAt}` })
   return next.restoreNoticedAt
+}
+
+/** Creates the Lease if it is missing. */
+export async function annotateStoreLease(
+  host: Client,
+  namespace: string,
+  annotations: Readonly<Record<string, string>>,
+): Promise<void> {
+  const body = { metadata: { name: STORE_LEASE_NAME, annotations } }
+  const patch = () => host.patch(resources.leases, STORE_LEASE_NAME, { type: 'merge', body }, { namespace })
+  if ((await ignoreNotFound(patch())) !== undefined) return
+  // Replicas that start together race to create it.
+  await host
+    .create(resources.leases, body, { namespace })
+    .catch((error: unknown) => (isReason(error, 'AlreadyExists') ? patch() : Promise.reject(error)))
 }
