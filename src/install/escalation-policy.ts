@@ -19,7 +19,7 @@ import {
   POLICY_NAME,
 } from '../manager/escalation/policy.ts'
 import { all, given, managerDefaults, namespace, since, text, when, type Members, type Template } from './template.ts'
-import { metadata } from './workload.ts'
+import { KEEP_ANNOTATIONS, metadata } from './workload.ts'
 
 const PLACEHOLDER = 'MANAGER_DEFAULTS'
 
@@ -50,7 +50,8 @@ export const escalationPolicy: readonly Template[] = PARTS.map(([kind, name, spe
   when(all(given('crd.install'), given('escalationPolicy.enabled'), since(POLICY_MINOR_VERSION)), {
     apiVersion: POLICY_API_VERSION,
     kind,
-    metadata: metadata(name),
+    // The CRD is kept too, and must not be left without them.
+    metadata: metadata(name, {}, KEEP_ANNOTATIONS),
     spec: spec as Members,
   }),
 )

@@ -15,6 +15,7 @@ metadata:
     {{- end }}
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
+    helm.sh/resource-policy: keep
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -142,6 +143,7 @@ metadata:
     {{- end }}
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
+    helm.sh/resource-policy: keep
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -166,6 +168,7 @@ metadata:
     {{- end }}
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
+    helm.sh/resource-policy: keep
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -211,6 +214,7 @@ metadata:
     {{- end }}
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
+    helm.sh/resource-policy: keep
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -235,6 +239,7 @@ metadata:
     {{- end }}
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
+    helm.sh/resource-policy: keep
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -286,7 +291,7 @@ spec:
       message: the virtual cluster has deletionProtection, in its spec or from its class. To delete it, first set spec.deletionProtection to false
       reason: Forbidden
     - expression: request.resource.resource == 'virtualclusters' || request.operation != 'DELETE' || has(dyn(oldObject).metadata.deletionTimestamp) || request.resource.resource != 'namespaces' && !dyn(oldObject).metadata.?annotations[?'tenantry.dev/installation'].hasValue()
-      message: the virtual clusters of Tenantry depend on this object. Remove Tenantry first, with "tenantry uninstall" or "helm uninstall". To proceed anyway, first delete the ValidatingAdmissionPolicyBinding tenantry-deletion
+      message: the virtual clusters of Tenantry depend on this object. Remove Tenantry first, with "tenantry uninstall" or "helm uninstall"; Helm keeps this policy with the CRD. To proceed anyway, first delete the ValidatingAdmissionPolicyBinding tenantry-deletion
       reason: Forbidden
     - expression: request.operation != 'UPDATE' || dyn(oldObject).spec.versions[0].?schema.?openAPIV3Schema.?properties.?spec.?properties.orValue({}).all(k, k in dyn(object).spec.versions[0].?schema.?openAPIV3Schema.?properties.?spec.?properties.orValue({}))
       message: this CRD is of an earlier release, and would erase the newer fields of every VirtualCluster. Keep the current CRD. To proceed anyway, first delete the ValidatingAdmissionPolicyBinding tenantry-deletion
@@ -308,6 +313,7 @@ metadata:
     {{- end }}
   annotations:
     tenantry.dev/installation: {{ .Release.Namespace | toJson }}
+    helm.sh/resource-policy: keep
     {{- with .Values.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -35,7 +35,7 @@ const VALIDATIONS = [
   deny(
     `${IS_CLUSTER} || request.operation != 'DELETE' || has(dyn(oldObject).metadata.deletionTimestamp)
     || request.resource.resource != 'namespaces' && !dyn(oldObject).metadata.?annotations[?'${INSTALLATION_ANNOTATION}'].hasValue()`,
-    `the virtual clusters of Tenantry depend on this object. Remove Tenantry first, with "tenantry uninstall" or "helm uninstall". ${OVERRIDE_HINT}`,
+    `the virtual clusters of Tenantry depend on this object. Remove Tenantry first, with "tenantry uninstall" or "helm uninstall"; Helm keeps this policy with the CRD. ${OVERRIDE_HINT}`,
   ),
   deny(
     `request.operation != 'UPDATE' || ${formatSpecFields('oldObject')}.all(k, k in ${formatSpecFields('object')})`,
