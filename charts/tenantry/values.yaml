@@ -39,7 +39,7 @@ backup:
 database:
   # Secret in the namespace of the installation with the PostgreSQL URL in the key "url", and optionally "encryptionKeys" and "ca.crt". The manager then has no volume; to keep existing data, set database.migrateTo first. Empty: SQLite on the volume.
   existingSecret: ''
-  # Move the data between the volume and the database before the manager starts: postgres or sqlite. Remove it afterwards.
+  # Move the data between the volume and the database before the manager starts: postgres or sqlite. Unset it afterwards.
   migrateTo: ''
 # Resource requests and limits of the manager.
 resources:

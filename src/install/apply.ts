@@ -4,14 +4,14 @@ import { ignoreNotFound } from '../client/errors.ts'
 import { getNamespaceQuery } from '../client/path.ts'
 import { equalMembers } from '../machinery/equality.ts'
 import type { KubeObject } from '../machinery/object.ts'
-import { isReason, type StatusError } from '../machinery/status.ts'
+import { isReason } from '../machinery/status.ts'
 import { explainNewerCrd } from '../manager/api/crd-revision.ts'
 import { INSTALLATION_ANNOTATION } from '../manager/api/virtual-cluster.ts'
 import { removeVariables } from '../manager/escalation/host-variables.ts'
 import { isEscalationPolicy, INSTALLED_KINDS, getInstalledKind, formatObjectRef, type InstalledKind } from './kinds.ts'
 import { FIELD_MANAGER } from './managed-fields.ts'
 import { OWN_LABELS } from './options.ts'
-import { DIGEST_ANNOTATION, isOptionsSecret } from './stored-options.ts'
+import { isOptionsSecret } from './stored-options.ts'
 
 /** An object of the same name exists and belongs to another owner, or to a later release. */
 export class ForeignObjectError extends Error {
@@ -65,23 +65,18 @@ export async function applyAll(
   for (const [index, object] of objects.entries()) {
     const { resource } = getInstalledKind(object)
     const before = there[index]
+    const patch = {
+      type: 'apply',
+      body: object,
+      force: force || isWrittenByManagers(object) || isOptionsSecret(object),
+    } as const
     const query = { ...getNamespaceQuery(object), dryRun, fieldManager: FIELD_MANAGER }
     if (isEscalationPolicy(object)) await removeVariables(client, before, object, query)
-    const send = (forces: boolean): Promise<KubeObject> =>
-      client.patch(resource, object.metadata.name!, { type: 'apply', body: object, force: forces }, query)
-    const now = await send(force || isWrittenByManagers(object) || isOptionsSecret(object)).catch((error: unknown) =>
-      isDigestConflict(error) ? send(true) : Promise.reject(error),
-    )
+    const now = await client.patch(resource, object.metadata.name!, patch, query)
     onDone?.(now, before === undefined ? 'created' : isSame(before, now) ? 'unchanged' : 'changed')
     out.push(now)
   }
   return out
-}
-
-/** The digest belongs to kubectl if printed manifests were applied. No user has chosen its value. */
-function isDigestConflict(error: unknown): boolean {
-  const causes = isReason(error, 'Conflict') ? ((error as StatusError).status.details?.causes ?? []) : []
-  return causes.length > 0 && causes.every(({ field }) => field === `.metadata.annotations.${DIGEST_ANNOTATION}`)
 }
 
 /** A manager that was started by hand writes these objects too, without marking them. An installation adopts them. */

@@ -131,8 +131,11 @@ function readManager(set: KubeObject, container: Container, find: Find, live: Li
   }
   const takePair = (flag: string): string | undefined =>
     args.includes(flag) ? args.splice(args.indexOf(flag), 2)[1] : undefined
-  const namespaces: string[] = []
-  for (let one; (one = take('--namespace=')) !== undefined;) namespaces.push(one)
+  const takeAll = (prefix: string): string[] => {
+    const first = take(prefix)
+    return first === undefined ? [] : [first, ...takeAll(prefix)]
+  }
+  const namespaces = takeAll('--namespace=')
   const hasAgent = find('DaemonSet', NODE_AGENT_NAME) !== undefined || args.includes(container.image)
   if (hasAgent) takePair('--service-gate')
   if (database !== undefined) take('--store=')
@@ -172,6 +175,7 @@ function readManager(set: KubeObject, container: Container, find: Find, live: Li
     'database.migrateTo': findContainer(pod.initContainers, 'migrate-store')?.args?.[1]?.replace('--to=', ''),
     resources: container.resources ?? {},
     storeLimit,
+    podCIDRs: takeAll('--pod-cidr=').flatMap((ranges) => ranges.split(',')),
     dnsPortRange: take('--dns-port-range='),
     ...(!hasDnsPods && !isEarly && { 'dns.replicas': 0 }),
     'dedicated.pods': take('--control-plane-pods-namespace=') !== undefined || !live.hasClassCrd,

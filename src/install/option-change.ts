@@ -20,6 +20,7 @@ const GUARDED_FLAGS: readonly (readonly string[])[] = [
   ['--rules'],
   ['--deny-calls', '--egress-deny'],
   ['--local-calls', '--egress-local-only'],
+  ['--pod-cidr'],
   ['--namespace', '-n'],
   ['--store'],
   ['--store-limit'],

@@ -10,7 +10,7 @@ export class OptionError extends Error {}
 export const REPLICA_ERRORS = {
   noDatabase: 'replicas above 1 needs PostgreSQL: set database.existingSecret, because SQLite has only one manager',
   migrating:
-    'database.migrateTo needs the volume of a single manager: migrate with replicas=1, then remove database.migrateTo and scale up',
+    'database.migrateTo needs the volume of a single manager: migrate with replicas=1, then unset database.migrateTo and scale up',
 } as const
 
 export interface ValueSources {

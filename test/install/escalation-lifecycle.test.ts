@@ -61,7 +61,10 @@ test('install adopts the policy of a manager; the installed manager warns when i
   assert.match(await warningsOf(own), /was written for other defaults/)
 
   // The CRD stays without the option, so the policy has to stay too.
-  assert.match(await install('--set crd.install=false'), /^warning: .*was written for other defaults/m)
+  assert.match(
+    await install('--set crd.install=false --unset extraArgs'),
+    /^warning: .*was written for other defaults/m,
+  )
 
   await install('--set escalationPolicy.enabled=false')
   const { items } = await host.client.list(resources.validatingadmissionpolicies)

@@ -190,7 +190,7 @@ test('an installation with three replicas survives upgrades and the loss of a no
   const replicated = ',database.existingSecret=database,replicas=3'
 
   await t.test('three replicas spread over both nodes, and share the shards', async () => {
-    await install(replicated)
+    await install(`${replicated} --unset database.migrateTo`)
     await waitForShares(3)
     for (const name of ['node-1', 'node-2']) assert.match(await findPodOn(name), /^tenantry-\d$/)
   })

@@ -52,7 +52,7 @@ async function install(host: Client, log: Log, crd: KubeObject, beforeCreate?: (
       if (isReason(error, 'Conflict')) return install(host, log, crd)
       if (!isReason(error, 'Forbidden')) throw error
       log.warn(
-        `the ${crd['spec'].names.kind} CRD is from another version and the manager may not update it; run "tenantry install"`,
+        `the ${crd['spec'].names.kind} CRD is from another version and the manager may not update it; run "tenantry install" with crd.install=true`,
         { name },
       )
     }

@@ -20,7 +20,7 @@ import { buildInlineValidations } from './inline-policy.ts'
 import { BINDINGS, CLASS_POLICY_NAME, findDefaults, POLICIES, POLICY_API_VERSION, POLICY_NAME } from './policy.ts'
 
 const FIELD_MANAGER = 'tenantry-classes'
-const UPGRADE_HINT = 'run "tenantry install" or upgrade the Helm release'
+const UPGRADE_HINT = 'run "tenantry install" or upgrade the Helm release, with crd.install=true'
 const SUSPENSION: NamedExpression = { name: `replaced-by-${CLASS_POLICY_NAME}`, expression: 'false' }
 
 /** Returns the spec of the installed policy as its installer wrote it. */

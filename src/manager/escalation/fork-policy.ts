@@ -76,7 +76,7 @@ export async function explainUncheckedFork(host: Client, { metadata }: KubeObjec
     const [policy, binding] = found
     const isKnown = [FORK_POLICY_SPEC, SPEC_WITH_VARIABLES].some((spec) => isSuperset(policy?.['spec'], spec))
     if (!isKnown || !isSuperset(binding?.['spec'], FORK_BINDING_SPEC))
-      return `${title} or its binding is missing or changed. Run "tenantry install" with escalationPolicy.enabled on Kubernetes 1.30 or later, or ${alternative}`
+      return `${title} or its binding is missing or changed. Run "tenantry install --unset escalationPolicy.enabled,crd.install" on Kubernetes 1.30 or later, or ${alternative}`
     const isOlder = found.every((one) => one!.metadata.creationTimestamp! <= metadata.creationTimestamp!)
     return isOlder ? undefined : `${title} is newer than this object; delete and recreate the virtual cluster`
   } catch (error) {

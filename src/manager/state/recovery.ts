@@ -16,7 +16,8 @@ export class RecoveryRequiredError extends Error {
 export type StorePlace = 'data directory' | 'database'
 
 const STORE_REMEDIES: Readonly<Record<StorePlace, string>> = {
-  'data directory': 'restart the manager with the right volume or a newer copy of its data directory',
+  'data directory':
+    'restart the manager with the right volume or a newer copy of its data directory, or with its PostgreSQL database if it had one',
   database: 'restart the managers with the right PostgreSQL database or a newer copy of it',
 }
 

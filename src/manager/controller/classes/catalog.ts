@@ -79,7 +79,7 @@ export class ClassCatalog {
   explainUnavailable(): string {
     const scope = describeNamespaceScope(this.#options.host)
     return scope === undefined
-      ? 'the host has no VirtualClusterClass CRD, or the manager may not list classes; run "tenantry install" and restart the manager'
+      ? 'the host has no VirtualClusterClass CRD, or the manager may not list classes; run "tenantry install" with crd.install=true, and restart the manager'
       : `classes are cluster-scoped, but ${scope.where}; set the fields in the VirtualCluster instead`
   }
 
