@@ -17,7 +17,7 @@ export const inspectArchive = (archive: Buffer): Chart => inspectChart(unpackCha
 
 /** Whether a chart may render differently in a cluster with other objects, kinds, releases or another version. @throws Error */
 export const dependsOnCluster = (archive: Buffer): boolean =>
-  contains(unpackChart(archive), /\blookup\b|\.Capabilities|\.Release\.(Is|Revision)|^kubeVersion:/m)
+  contains(unpackChart(archive), /\blookup\b|\.Capabilities|\.Release\.Is|^kubeVersion:/m)
 
 /** @param files by their path in the chart's folder @throws Error */
 export function inspectChart(files: Files): Chart {
