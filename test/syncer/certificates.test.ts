@@ -102,24 +102,29 @@ suite('certificates of pods', () => {
     const secret = await eventually('the certificate Secret is on the host', () => secretOf('web', items))
     isWhole(secret)
 
-    // Its time has come.
-    const stale = { metadata: { annotations: { 'tenantry.dev/certificate-renew': '0' } } }
     const { name, namespace } = secret.metadata as { name: string; namespace: string }
-    await chain.host.client.patch(resources.secrets, name, { type: 'merge', body: stale }, { namespace })
+    const [requests, keys] = [new Set([first.metadata.name]), new Set([textOf(secret, 'key')])]
     let polls = 0
-    const second = await eventually('a new certificate is requested', async () => {
-      // A node change triggers a reconcile of its pods.
-      const body = { metadata: { labels: { look: String(polls++) } } }
-      await chain.tenant.client.patch(resources.nodes, nodeName, { type: 'merge', body })
-      const { items: all } = await chain.tenant.client.list(known.podcertificaterequests, at)
-      return all.find((one) => one.metadata.name !== first.metadata.name)
-    })
-    await issue(second)
-    const renewed = await eventually('the new one arrives', async () => {
-      const now = await secretOf('web', items)
-      return now !== undefined && textOf(now, 'key') !== textOf(secret, 'key') && now
-    })
-    isWhole(renewed)
+    // Its time has come, or a clock that was far ahead has set that time.
+    for (const refreshAt of [0, Date.now() + 8 * 365 * 86_400_000]) {
+      const stale = { metadata: { annotations: { 'tenantry.dev/certificate-renew': String(refreshAt) } } }
+      await chain.host.client.patch(resources.secrets, name, { type: 'merge', body: stale }, { namespace })
+      const next = await eventually('a new certificate is requested', async () => {
+        // A node change triggers a reconcile of its pods.
+        const body = { metadata: { labels: { look: String(polls++) } } }
+        await chain.tenant.client.patch(resources.nodes, nodeName, { type: 'merge', body })
+        const { items: all } = await chain.tenant.client.list(known.podcertificaterequests, at)
+        return all.find((one) => !requests.has(one.metadata.name))
+      })
+      requests.add(next.metadata.name)
+      await issue(next)
+      const renewed = await eventually('the new one arrives', async () => {
+        const now = await secretOf('web', items)
+        return now !== undefined && !keys.has(textOf(now, 'key')) && now
+      })
+      keys.add(textOf(renewed, 'key'))
+      isWhole(renewed)
+    }
 
     await chain.tenant.client.delete(resources.pods, 'web', at)
     await eventually('the certificate Secret is deleted', async () => {

@@ -53,6 +53,10 @@ export function computeRenewalTime(issued: number, expires: number): number {
   return issued + Math.min(lifetime * (lifetime <= SHORT_LIFETIME_MS ? 0.5 : 0.8), MAX_RENEWAL_INTERVAL_MS)
 }
 
+/** A token from a clock that was far ahead is not valid yet, so it is due too. So is one with an unreadable time. */
+export const isTokenDue = (issued: number, expires: number, now: number): boolean =>
+  !(now < computeRenewalTime(issued, expires)) || issued - now > MAX_CLOCK_SKEW_MS
+
 /** A Secret's data, and its earliest expiry in milliseconds since the epoch. */
 interface Issued {
   readonly data: Readonly<Record<string, string>>
@@ -95,9 +99,7 @@ export class Tokens {
   #isStale({ metadata }: KubeObject): boolean {
     const issued = Number(metadata.annotations?.[ISSUED_ANNOTATION])
     const expires = Number(metadata.annotations?.[EXPIRES_ANNOTATION])
-    const now = this.#now()
-    // A token from a clock that was far ahead is not valid yet.
-    return !(now < computeRenewalTime(issued, expires)) || issued - now > MAX_CLOCK_SKEW_MS
+    return isTokenDue(issued, expires, this.#now())
   }
 
   async sync(session: Session, use: TokenUse, ensureNamespace: (namespace: string) => Promise<unknown>): Promise<void> {
