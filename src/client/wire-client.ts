@@ -15,7 +15,8 @@ import type {
   WriteQuery,
 } from './contract.ts'
 import { PROTOBUF_MAGIC } from './exchange.ts'
-import { ConnectionError, NotKubernetesError } from './errors.ts'
+import { parseApiResponse } from './api-response.ts'
+import { ConnectionError } from './errors.ts'
 import { SharedInformers } from './informer/informer.ts'
 import type { ReflectorOptions } from './informer/reflector.ts'
 import { queryString, resourcePath } from './path.ts'
@@ -79,7 +80,7 @@ export class WireClient implements Client {
     this.#informers = new SharedInformers(this, reflector)
   }
 
-  /** Every API response has a kind or metadata. @throws NotKubernetesError for any other response */
+  /** @throws NotKubernetesError */
   async #json<T extends { readonly kind?: string; readonly metadata: object }>(
     call: Call,
     unmanaged = false,
@@ -91,16 +92,7 @@ export class WireClient implements Client {
       this.#speaksProtobuf = true
       return (await protobuf()).decodeObject(Buffer.from(text, 'latin1')) as unknown as T
     }
-    let value: Partial<T> | null | undefined
-    try {
-      value = (unmanaged ? parseUnmanaged(text) : parseJson(text)) as Partial<T>
-    } catch (error) {
-      // Truncated JSON is a parse error, not a sign of another kind of server.
-      if (/^\s*\{/.test(text)) throw error
-    }
-    if (typeof value?.kind !== 'string' && typeof value?.metadata !== 'object')
-      throw new NotKubernetesError(this.#transport.server, text)
-    return value as T
+    return parseApiResponse(this.#transport.server, text, unmanaged ? parseUnmanaged : parseJson) as T
   }
 
   get<T extends KubeObject = KubeObject>(resource: Resource, name: string, where: Where = {}): Promise<T> {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { ConnectionError, ignoreNotFound, isUnavailable } from '../client/errors.ts'
 import { queryString, resourcePath } from '../client/path.ts'
 import { resources } from '../client/resources.ts'
-import { parseJson } from '../machinery/codec/json.ts'
+import { parseApiResponse } from '../client/api-response.ts'
 import { equalJson } from '../machinery/equality.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
@@ -174,20 +174,24 @@ export async function ensureNamespace({ client }: Pick<Host, 'client'>, name: st
 
 /** Strict validation reports unknown fields instead of dropping them. @throws StatusError, ConnectionError */
 export async function postCluster(
-  { client }: Pick<Host, 'client'>,
+  { client, connection }: Pick<Host, 'client' | 'connection'>,
   object: VirtualCluster,
   dryRun: boolean,
 ): Promise<VirtualCluster> {
   const query = queryString({ ...(dryRun && { dryRun: 'All' }), fieldValidation: 'Strict' })
   const path = resourcePath(resources.virtualclusters, object.metadata.namespace!) + query
-  return parseJson(await client.raw('POST', path, JSON.stringify(object))) as VirtualCluster
+  return parseApiResponse(connection.server, await client.raw('POST', path, JSON.stringify(object))) as VirtualCluster
 }
 
 /** `again` marks a retry: the earlier request may have succeeded although its response was lost. */
-async function createOnce({ client }: Host, object: VirtualCluster, again: boolean): Promise<VirtualCluster> {
+async function createOnce(
+  { client, connection }: Host,
+  object: VirtualCluster,
+  again: boolean,
+): Promise<VirtualCluster> {
   const { name = '', namespace = '' } = object.metadata
   try {
-    return await postCluster({ client }, object, false)
+    return await postCluster({ client, connection }, object, false)
   } catch (error) {
     if (!again || !isReason(error, 'AlreadyExists')) throw error
     const existing = await client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
