@@ -214,8 +214,9 @@ test('restoreBackup warns that the original name keeps the spec of an unfinished
   await eventually('red is gone', async () => (await host.client.list(resources.virtualclusters)).items.length === 0)
   await interruptRestore({ changeSpec: (spec) => ({ ...spec, isolation: { profile: 'trusted' } }) })
   await assert.rejects(restore({ changeSpec: (spec) => spec }), /unfinished restore with another spec/)
+  await assert.rejects(restore(), /less isolated .* isolation.podSecurity \(baseline -> privileged\)/)
   const notify = t.mock.method(user, 'notify')
-  await restore()
+  await restore({ allowWeakerIsolation: true })
   assert.match(notify.mock.calls[0].arguments[0], /warning: .* keeps the spec of an unfinished restore/)
 })
 
