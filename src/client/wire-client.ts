@@ -92,7 +92,7 @@ export class WireClient implements Client {
       this.#speaksProtobuf = true
       return (await protobuf()).decodeObject(Buffer.from(text, 'latin1')) as unknown as T
     }
-    return parseApiResponse(this.#transport.server, text, unmanaged ? parseUnmanaged : parseJson) as T
+    return parseApiResponse(this.#transport, text, unmanaged ? parseUnmanaged : parseJson) as T
   }
 
   get<T extends KubeObject = KubeObject>(resource: Resource, name: string, where: Where = {}): Promise<T> {

@@ -180,7 +180,7 @@ export async function postCluster(
 ): Promise<VirtualCluster> {
   const query = queryString({ ...(dryRun && { dryRun: 'All' }), fieldValidation: 'Strict' })
   const path = resourcePath(resources.virtualclusters, object.metadata.namespace!) + query
-  return parseApiResponse(connection.server, await client.raw('POST', path, JSON.stringify(object))) as VirtualCluster
+  return parseApiResponse(connection, await client.raw('POST', path, JSON.stringify(object))) as VirtualCluster
 }
 
 /** `again` marks a retry: the earlier request may have succeeded although its response was lost. */
