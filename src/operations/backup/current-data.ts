@@ -13,7 +13,7 @@ import { labels } from '../../syncer/identity.ts'
 import { isBound } from '../../syncer/resources/storage/claim.ts'
 import { getVolumeName } from '../../syncer/resources/storage/host-storage.ts'
 import { toCliError } from '../errors.ts'
-import { findLeaseExpiry } from '../manager-liveness.ts'
+import { checkManagerLease, findLeaseExpiry } from '../manager-liveness.ts'
 import type { Host } from '../virtual-clusters.ts'
 import { cancelTransfer, connectToBackupServer, createTicket, hasData } from './client.ts'
 import { Contents } from './contents.ts'
@@ -40,6 +40,7 @@ export async function readCurrentData(
   if (!hasData(object)) return 'the virtual cluster has not started yet'
   // A failure during the download would earn another strike.
   if (isQuarantined(object)) return 'the virtual cluster is quarantined'
+  if ((await checkManagerLease(host.client)) !== undefined) return 'no manager is running'
   const own = createTicket('backup')
   try {
     await using server = await connectToBackupServer(host, object, own, Math.min(timeoutSeconds, MAX_WAIT_SECONDS))

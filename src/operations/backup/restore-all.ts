@@ -36,9 +36,13 @@ const isBatch = ({ kind, clusters }: Source): boolean => kind === 'prefix' || cl
 /** Returns the reason to leave a cluster as it is. A named cluster is always restored. @throws CliError */
 async function findSkipReason(source: Source, saved: SavedCluster, existing: VirtualCluster | undefined) {
   if (saved.isNamed || !isBatch(source) || existing === undefined) return undefined
+  const { metadata, status } = existing
+  if (metadata.deletionTimestamp !== undefined && status?.endpoint !== undefined)
+    throw new CliError(`virtual cluster "${metadata.name!}" is being deleted`, exitCodes.failed, 'Wait until it is gone.')
+  if (metadata.deletionTimestamp !== undefined) return undefined
   if (isWaitingForBackup(existing) || readIncident(existing.status) !== undefined) return undefined
   // A restored cluster adds its own backups to the prefix, so the newest backup says nothing about an earlier run.
-  if (source.kind === 'prefix') return 'it exists, and its data is not lost'
+  if (source.kind === 'prefix') return `it exists in the phase ${status?.phase ?? 'Pending'}, and its data is not lost`
   const isRestored =
     existing.metadata.annotations?.[RESTORED_BACKUP_ANNOTATION] === identifyBackup((await saved.load()).head)
   return isRestored ? 'an earlier run has restored this backup' : undefined
@@ -54,7 +58,8 @@ async function checkCluster(
   const { namespace, name } = resolveTarget(saved, settings)
   let about = { saved, target: `${namespace}/${name}`, taken: saved.taken }
   try {
-    const skip = await findSkipReason(source, saved, await findTarget(host, namespace, name))
+    const existing = await findTarget(host, namespace, name)
+    const skip = settings.as === undefined ? await findSkipReason(source, saved, existing) : undefined
     if (skip !== undefined) return { ...about, skip }
     const backup = await saved.load()
     about = { ...about, taken: backup.head.taken }
