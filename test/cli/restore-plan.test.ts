@@ -192,6 +192,8 @@ test('a restore of a prefix checks first, continues after errors, and replaces n
     [...actions].map(([, name, action]) => `${name} ${action}`),
     ['corrupt fail', 'forged fail', 'intact skip', 'missing create'],
   )
+  const invalid = { names: ['missing'], changeSpec: () => ({ engine: 'unknown' }) }
+  assert.match(await dryRun(host.path('root'), invalid), /fail\n[^]*spec\.engine/)
   await assert.rejects(host.get('missing'), /not found/)
   await assert.rejects(restore(host.path('root')), /restored 1, skipped 1, failed 2 of 4/)
   assert.match(

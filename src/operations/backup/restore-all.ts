@@ -38,7 +38,11 @@ async function findSkipReason(source: Source, saved: SavedCluster, existing: Vir
   if (saved.isNamed || !isBatch(source) || existing === undefined) return undefined
   const { metadata, status } = existing
   if (metadata.deletionTimestamp !== undefined && status?.endpoint !== undefined)
-    throw new CliError(`virtual cluster "${metadata.name!}" is being deleted`, exitCodes.failed, 'Wait until it is gone.')
+    throw new CliError(
+      `virtual cluster "${metadata.name!}" is being deleted`,
+      exitCodes.failed,
+      'Wait until it is gone.',
+    )
   if (metadata.deletionTimestamp !== undefined) return undefined
   if (isWaitingForBackup(existing) || readIncident(existing.status) !== undefined) return undefined
   // A restored cluster adds its own backups to the prefix, so the newest backup says nothing about an earlier run.

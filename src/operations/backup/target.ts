@@ -2,7 +2,7 @@
 import { resources } from '../../client/resources.ts'
 import type { BackupHeader } from '../../cluster/backup/format.ts'
 import { digestJson } from '../../machinery/json-digest.ts'
-import { isReason } from '../../machinery/status.ts'
+import { isReason, StatusError } from '../../machinery/status.ts'
 import { markOwnFields, OWN_FIELDS_ANNOTATION, selectOwnSpec } from '../../manager/api/effective-spec.ts'
 import { listFields, selectFields } from '../../manager/api/fields.ts'
 import {
@@ -13,7 +13,7 @@ import {
 } from '../../manager/api/virtual-cluster.ts'
 import { diffObjects, type Difference } from '../../syncer/explain/differences.ts'
 import { CliError, exitCodes, isUnserved } from '../errors.ts'
-import { recreateOnHost } from '../new-cluster.ts'
+import { postCluster, recreateOnHost } from '../new-cluster.ts'
 import { undoCreation } from '../undo-creation.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
 import { cancelTransfer, hasData, isRestoreRequested, type Ticket } from './client.ts'
@@ -114,7 +114,14 @@ export const isWaitingForBackup = (object: VirtualCluster): boolean =>
 export async function checkTarget(host: Host, request: RestoreRequest): Promise<VirtualCluster | undefined> {
   const existing = await findTarget(host, request.namespace, request.name)
   if (existing === undefined || isBeingUndone(existing)) {
-    reportPrediction(host, await runHostChecks(host, request))
+    const checks = await runHostChecks(host, request)
+    reportPrediction(host, checks)
+    // The host's admission needs the namespace and the class.
+    if (checks.missing.length === 0)
+      await postCluster(host, buildVirtualCluster(request), true).catch((error: unknown) => {
+        // The creation reports or retries any other failure.
+        if (error instanceof StatusError && [400, 403, 422].includes(error.code)) throw error
+      })
     return undefined
   }
   const isWaiting = isWaitingForBackup(existing)
