@@ -13,13 +13,14 @@ export async function settle(model: Model, system: System): Promise<void> {
   await system.settle((name, view) => {
     const cluster = model.clusters.get(name)
     if (cluster === undefined)
-      return assert.deepEqual([view.object, view.hostPods], [undefined, []], `${name} is not deleted`)
+      return assert.deepEqual([view.object, view.hostPods, view.hostData], [undefined, [], []], `${name} is not deleted`)
     assert.ok(view.object, `${name} has disappeared`)
     followMove(cluster, view.object)
     cluster.reached = findExpectation(name, cluster, view)
     ports.set(cluster, readPort(view.object))
     if (cluster.override !== undefined) return
     checkData(name, cluster, view)
+    checkHostData(name, cluster, view)
     checkStatus(name, cluster, view.object)
     checkServer(name, cluster, view)
   })
@@ -91,4 +92,14 @@ function checkData(name: Name, cluster: ClusterModel, { keys, hostPods }: View):
     cluster.hasStuckPods && hostPods.some((pod) => pod.name === key && pod.isTerminating)
   const wanted = keys.filter((key) => key.startsWith('pod-') && !isStuck(key))
   assert.deepEqual(running.toSorted(), wanted.toSorted(), `the host pods of ${name} differ from its Pods`)
+}
+
+function checkHostData(name: Name, cluster: ClusterModel, { hostData }: View): void {
+  const onHost = new Set(hostData.map(({ key }) => key))
+  const lost = [...cluster.stored.difference(onHost)]
+  assert.deepEqual(lost, [], `the host has lost data of ${name} that nobody has deleted: ${lost.join()}`)
+  cluster.released = new Set(hostData.filter(({ isRetained }) => isRetained).map(({ key }) => key))
+  if (cluster.reached!.state !== 'Serving' || cluster.quarantine === 'unsynced') return
+  const left = [...cluster.deleted.intersection(onHost)]
+  assert.deepEqual(left, [], `the host has kept deleted data of ${name}: ${left.join()}`)
 }

@@ -5,6 +5,32 @@ type Examples = Readonly<Record<string, readonly Step[]>>
 
 /** These also run on real processes. */
 export const COMMON_EXAMPLES: Examples = {
+  'only a deletion removes a volume or snapshot from the host': [
+    ['create', 'a'],
+    ['backUp', 'a'],
+    ['addClaim', 'a'],
+    ['addSnapshot', 'a'],
+    ['restore', 'a', { fault: 'kill', after: 20 }],
+    ['deleteData', 'a'],
+    ['putBack', 'a'],
+    ['addClaim', 'a'],
+    ['pause', 'a'],
+    ['restore', 'a'],
+    ['resume', 'a'],
+  ],
+  'volumes outlast lost data, unless the restore is told to delete them': [
+    ['create', 'a'],
+    ['backUp', 'a'],
+    ['addClaim', 'a'],
+    ['loseState', 'a'],
+    ['restore', 'a'],
+    ['addClaim', 'a'],
+    ['loseState', 'a'],
+    ['discard', 'a'],
+    ['addClaim', 'a'],
+    ['loseState', 'a'],
+    ['restoreDeletingVolumes', 'a'],
+  ],
   'a cluster with an invalid edit serves after a restart': [
     ['create', 'a'],
     ['addPod', 'a'],

@@ -16,6 +16,8 @@ const TRANSITIONS = [
   'backUp loseState restore!',
   'backUp write pause restore! resume',
   'backUp idle restore!',
+  'backUp addClaim restore!',
+  'backUp addClaim loseState restoreDeletingVolumes!',
   'loseState discard!',
   'outdateState discard!',
   'fork!',

@@ -11,17 +11,19 @@ import { coverage, finish, runSteps } from './commands.ts'
 import { EXAMPLES } from './examples.ts'
 import { Model } from './model.ts'
 import { OPERATIONS } from './operations.ts'
-import { createProperty } from './simulation/property.ts'
+import { createProperty, STORAGE_OPERATIONS } from './simulation/property.ts'
 import { Simulation } from './simulation/simulation.ts'
 import { FAULTS } from './system.ts'
 
 /** Another seed needs more sequences to be sure of reaching the rarest operation. */
 const SEQUENCES = Number(process.env['TENANTRY_LIFECYCLE_SEQUENCES'] ?? (readSeed(undefined) === undefined ? 35 : 200))
+const STORAGE_SEQUENCES = Math.ceil(SEQUENCES / 6)
 const SCHEDULES = 5
 
 test('the manager follows the model through every operation, fault and state', async (t) => {
   await fc.assert(createProperty(), { seed: readSeed(1), numRuns: SEQUENCES })
-  t.diagnostic(`${SEQUENCES} sequences, ${coverage.get('steps')} steps`)
+  await fc.assert(createProperty(STORAGE_OPERATIONS), { seed: readSeed(1), numRuns: STORAGE_SEQUENCES })
+  t.diagnostic(`${SEQUENCES + STORAGE_SEQUENCES} sequences, ${coverage.get('steps')} steps`)
   const unreached = [...Object.keys({ ...STATES, ...OPERATIONS }), ...FAULTS].filter((one) => !coverage.has(one))
   assert.deepEqual(unreached, [])
 })

@@ -43,6 +43,12 @@ export class ClusterModel {
   keys = new Map<string, boolean>()
   backup: ReadonlyMap<string, boolean> | undefined
   discards = 0
+  /** The keys of the claims and snapshots whose data the host must have, and of those whose data a user has deleted. */
+  readonly stored = new Set<string>()
+  readonly deleted = new Set<string>()
+  /** The keys that have lost their claim or snapshot at some time, and those that the last check has found without one. */
+  readonly everRetained = new Set<string>()
+  released = new Set<string>()
   /** Known once the cluster has run. */
   port: string | undefined
   /** Replaces all other expectations during an operation. */

@@ -1,4 +1,4 @@
-/** Shows that the sequences of model.test.ts notice the loss of a row of the plan, a stored fact or a disposer. */
+/** Shows that the sequences of model.test.ts notice the loss of a row of the plan, a stored fact, a disposer or host data. */
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +7,8 @@ import { getCallSites } from 'node:util'
 import fc from 'fast-check'
 import { ROWS } from '../../src/manager/lifecycle/plan.ts'
 import { ValidSpecs } from '../../src/manager/state/valid-specs.ts'
-import { createProperty } from './simulation/property.ts'
+import { UseMarks } from '../../src/syncer/lifecycle/storage/use-marks.ts'
+import { createProperty, STORAGE_OPERATIONS } from './simulation/property.ts'
 
 const RUNTIME = join(import.meta.dirname, '../../src/manager/runtime')
 
@@ -43,6 +44,23 @@ test('the model test fails if a blocked cluster forgets its stop', (t) => {
   })
   return assertFailure(t)
 })
+
+const STORAGE_PARAMETERS = { ...PARAMETERS, numRuns: 6 }
+
+test('the sequences with host data pass without a mutation', () =>
+  fc.assert(createProperty(STORAGE_OPERATIONS), STORAGE_PARAMETERS))
+
+for (const [title, wasInUse, without, expected] of [
+  ['a restore deletes newer volumes', true, ['putBack', 'discard'], /has lost data/],
+  ['the syncer deletes a host claim that was put back', true, ['restore', 'restoreDeletingVolumes', 'discard'], /has lost data/],
+  ['the syncer keeps the data of a deleted claim', false, [], /has kept deleted data/],
+] as const)
+  test(`the model test fails if ${title}`, async (t) => {
+    t.mock.method(UseMarks.prototype, 'wasInUse', async () => wasInUse)
+    const operations = STORAGE_OPERATIONS.filter((one) => !without.includes(one))
+    const { errorInstance } = await fc.check(createProperty(operations), STORAGE_PARAMETERS)
+    assert.match(String(errorInstance), expected)
+  })
 
 const disposers = globSync('**/*.ts', { cwd: RUNTIME, exclude: ['**/*.test.ts'] }).flatMap((file) =>
   readFileSync(join(RUNTIME, file), 'utf8')

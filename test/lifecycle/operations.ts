@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { KNOWN_VERSIONS } from '../../src/manager/api/kubernetes.ts'
 import { settle } from './check.ts'
+import { DATA_OPERATIONS, replaceData } from './data-operations.ts'
 import { blocked, ClusterModel, isReachable, type Expectation, type Model } from './model.ts'
 import { BROKEN_GATE, CLASS_NAME, NAMES, type Name, type SimulatedSystem, type System } from './system.ts'
 
@@ -11,7 +12,7 @@ const DAY_MS = 86_400_000
 /** The own API server, and kube-apiserver in its minor version and in the one before. */
 const SERVERS = [undefined, ...KNOWN_VERSIONS.slice(-2).toReversed()]
 
-interface Target<S = System> {
+export interface Target<S = System> {
   readonly model: Model
   readonly system: S
   readonly name: Name
@@ -280,6 +281,7 @@ export const COMMON_OPERATIONS = {
     applies: (cluster) => cluster.backup !== undefined && isHealthy(cluster),
     run(target) {
       target.cluster.setAsleep(false, 'activity')
+      replaceData(target.cluster, target.cluster.backup!)
       change(target, { keys: new Map(target.cluster.backup), incident: undefined, discards: 0 })
       return target.system.restore(target.name)
     },
@@ -307,6 +309,7 @@ export const COMMON_OPERATIONS = {
     applies: (cluster) => cluster.incident !== undefined && isHealthy(cluster) && !cluster.isPaused,
     run(target) {
       target.cluster.setAsleep(false, 'activity')
+      replaceData(target.cluster, new Map())
       change(target, { incident: undefined, keys: new Map(), discards: target.cluster.discards + 1 })
       return annotate(target, 'lost-state', 'discard')
     },
@@ -328,6 +331,7 @@ export const COMMON_OPERATIONS = {
 
 export const OPERATIONS = {
   ...COMMON_OPERATIONS,
+  ...DATA_OPERATIONS,
   suspect: {
     applies: (cluster) => cluster.port !== undefined,
     run({ system, name, cluster }) {

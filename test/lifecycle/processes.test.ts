@@ -5,6 +5,7 @@ import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
 import { ReplicaSet } from '../support/replicas.ts'
 import { readSeed } from '../support/seed.ts'
 import { finish, runSteps, Sequences } from './commands.ts'
+import { DATA_OPERATIONS } from './data-operations.ts'
 import { COMMON_EXAMPLES } from './examples.ts'
 import { Model } from './model.ts'
 import { COMMON_OPERATIONS, type OperationName } from './operations.ts'
@@ -30,7 +31,7 @@ describe('manager processes', { skip: skipWithoutPostgres() }, () => {
     it(title, () => withInstallation((model, real) => runSteps(model, real, steps)))
 
   it('follow the model through random operations and faults', async (t) => {
-    const operations = Object.keys(COMMON_OPERATIONS) as OperationName[]
+    const operations = Object.keys({ ...COMMON_OPERATIONS, ...DATA_OPERATIONS }) as OperationName[]
     const sequences = new Sequences(operations, Object.keys(PROCESS_FAULTS) as Fault[], STEPS)
     const property = fc.asyncProperty(sequences, (commands) =>
       withInstallation(async (model, real) => {

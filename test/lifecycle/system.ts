@@ -23,12 +23,18 @@ export const FAULTS = [
 ] as const
 export type Fault = (typeof FAULTS)[number]
 
+export const isDataKey = (key: string): boolean => /^(claim|snap)-/.test(key)
+export const toKind = (key: string) => (key.startsWith('claim-') ? 'PersistentVolumeClaim' : 'VolumeSnapshot')
+export const toVolumeName = (key: string): string => `${key.startsWith('claim-') ? 'pvc' : 'snapcontent'}-${key}`
+
 /** A field is undefined if the system cannot see it without changing the cluster's state. */
 export interface View {
   readonly object: VirtualCluster | undefined
-  /** The names of the tenant's ConfigMaps and Pods. */
+  /** The names of the tenant's ConfigMaps, Pods, claims and snapshots. */
   readonly keys?: readonly string[] | undefined
   readonly hostPods: readonly { readonly name: string; readonly isTerminating: boolean }[]
+  /** The host claims and snapshots, each with the key that it was created for. */
+  readonly hostData: readonly { readonly key: string; readonly isRetained: boolean }[]
   readonly running?:
     | {
         readonly engine: string
@@ -47,12 +53,19 @@ export interface System {
   setClass(defaults: object): Promise<void>
   /** Creates or deletes the ConfigMap of `spec.authenticationFrom`, which has the cluster's name. */
   setConfig(name: Name, exists: boolean): Promise<void>
-  /** Reads, or creates the ConfigMap `map-N` or the Pod `pod-N`. Resolves with whether the request has succeeded. */
+  /**
+   * Reads, or creates the ConfigMap `map-N`, the Pod `pod-N`, the claim `claim-N` or its snapshot `snap-M-of-claim-N`.
+   * Resolves with whether the request has succeeded.
+   */
   request(name: Name, key?: string): Promise<boolean>
   /** Keeps the cluster's present host pods from terminating, or lets them go. */
   setStuck(name: Name, isStuck: boolean): Promise<void>
   backUp(name: Name): Promise<void>
-  restore(name: Name): Promise<void>
+  restore(name: Name, deletesNewerVolumes?: boolean): Promise<void>
+  /** Deletes a claim or snapshot, and its volume or content. Resolves with whether the requests have succeeded. */
+  deleteData(name: Name, key: string): Promise<boolean>
+  /** Creates a deleted host claim or snapshot again, as a backup tool does. Resolves with false if it still exists. */
+  putBack(name: Name, key: string): Promise<boolean>
   /** Restarts the managers with a store that lacks the cluster's data, or has it again. */
   setLost(name: Name, isLost: boolean): Promise<void>
   setReplicas(count: 1 | 2): Promise<void>

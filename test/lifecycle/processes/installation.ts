@@ -14,7 +14,8 @@ import { query } from '../../support/postgres.ts'
 import { haveEqualShares, type ReplicaSet } from '../../support/replicas.ts'
 import { send } from '../../support/sleep.ts'
 import { isReachable, type Model } from '../model.ts'
-import { AUTHENTICATION, CLASS_NAME, NAMES, type Fault, type Name, type System, type View } from '../system.ts'
+import { AUTHENTICATION, CLASS_NAME, isDataKey, NAMES, type Fault, type Name, type System, type View } from '../system.ts'
+import { describeData, HostData } from './host-data.ts'
 import { Managers } from './managers.ts'
 
 const API = '/api/v1/namespaces/default'
@@ -35,16 +36,19 @@ export class Installation implements System {
   readonly #model: Model
   readonly #set: ReplicaSet
   readonly #managers: Managers
+  readonly #data: HostData
   readonly #stateIds = new Map<Name, string>()
 
   private constructor(model: Model, set: ReplicaSet) {
     this.#model = model
     this.#set = set
     this.#managers = new Managers(set)
+    this.#data = new HostData(set.host.client)
   }
 
   static async start(model: Model, set: ReplicaSet): Promise<Installation> {
     const installation = new Installation(model, set)
+    await installation.#data.install()
     await installation.#managers.scale()
     const spec = { defaults: { storeLimit: model.storeLimit } }
     const object = {
@@ -90,9 +94,11 @@ export class Installation implements System {
   /** A fault or a rotation may end an attempt, so a request that must succeed is repeated. */
   request(name: Name, key?: string): Promise<boolean> {
     const isPod = key?.startsWith('pod-') === true
-    const body = key === undefined ? undefined : { metadata: { name: key }, ...(isPod && { spec: POD_SPEC }) }
-    const attempt = async (): Promise<boolean> =>
-      [200, 201, 409].includes((await this.#send(name, `${API}/${isPod ? 'pods' : 'configmaps'}`, body)).code)
+    const object = key === undefined ? undefined : { metadata: { name: key }, ...(isPod && { spec: POD_SPEC }) }
+    const { path, body } = isDataKey(key ?? '')
+      ? describeData(key!)
+      : { path: `${API}/${isPod ? 'pods' : 'configmaps'}`, body: object }
+    const attempt = async (): Promise<boolean> => [200, 201, 409].includes((await this.#send(name, path, body)).code)
     return this.#model.clusters.get(name)!.mustRespond ? eventually(`${name} responds`, attempt) : attempt()
   }
 
@@ -111,8 +117,21 @@ export class Installation implements System {
     return this.#runCommand(`backup ${name} -o ${this.#set.host.path(name)}`)
   }
 
-  restore(name: Name): Promise<void> {
-    return this.#runCommand(`restore ${this.#set.host.path(name)}`)
+  restore(name: Name, deletesNewerVolumes = false): Promise<void> {
+    const flag = deletesNewerVolumes ? ' --delete-newer-volumes' : ''
+    return this.#runCommand(`restore ${this.#set.host.path(name)}${flag}`)
+  }
+
+  deleteData(name: Name, key: string): Promise<boolean> {
+    return eventually(`${name} responds`, async () => {
+      const kubeconfig = await this.#set.readKubeconfig(name, this.#managers.running[0]!.address)
+      await this.#data.delete(kubeconfig, this.#stateIds.get(name)!, key)
+      return true
+    })
+  }
+
+  putBack(name: Name, key: string): Promise<boolean> {
+    return this.#data.putBack(this.#stateIds.get(name)!, key)
   }
 
   async setLost(name: Name, isLost: boolean): Promise<void> {
@@ -174,7 +193,8 @@ export class Installation implements System {
       name: identityOf(pod)!.name,
       isTerminating: pod.metadata.deletionTimestamp !== undefined,
     }))
-    check(name, { object, hostPods })
+    const hostData = await this.#data.list(this.#stateIds.get(name) ?? 'none')
+    check(name, { object, hostPods, hostData })
     if (object === undefined) {
       const text = `SELECT id FROM tenantry.ranges WHERE id = 'virtual/${this.#stateIds.get(name)}'`
       assert.deepEqual(await query(this.#set.url, text), [], `the data of ${name} has outlived it`)
@@ -186,14 +206,15 @@ export class Installation implements System {
     const { code } = await this.#send(name, '/readyz', undefined, object.status.replica)
     assert.equal(code === 200, isReachable(reached), `a probe of ${name} gets ${code} in the state ${reached.state}`)
     // A read would wake a sleeping cluster.
-    if (reached.state === 'Serving') check(name, { object, hostPods, keys: await this.#listKeys(name) })
+    if (reached.state === 'Serving') check(name, { object, hostPods, hostData, keys: await this.#listKeys(name) })
     return object.metadata.resourceVersion
   }
 
   async #listKeys(name: Name): Promise<string[]> {
-    const lists = await Promise.all(['configmaps', 'pods'].map((resource) => this.#send(name, `${API}/${resource}`)))
+    const paths = [`${API}/configmaps`, `${API}/pods`, ...['claim-', 'snap-'].map((key) => describeData(key).path)]
+    const lists = await Promise.all(paths.map((path) => this.#send(name, path)))
     const items = lists.flatMap(({ body }) => JSON.parse(body).items as KubeObject[])
-    return items.map(({ metadata }) => metadata.name!).filter((key) => /^(map|pod)-/.test(key))
+    return items.map(({ metadata }) => metadata.name!).filter((key) => /^(map|pod|claim|snap)-/.test(key))
   }
 
   async #listHostPods(name: Name): Promise<readonly KubeObject[]> {

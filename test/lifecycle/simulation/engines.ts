@@ -1,11 +1,11 @@
 /** Control planes and standbys without sockets. A start prepares the keyspace like cluster/prepare-keyspace.ts. */
-import { StaleStateError } from '../../../src/cluster/storage/revision-check.ts'
+import { checkObservedRevision } from '../../../src/cluster/storage/revision-check.ts'
 import type { Activity, ControlPlaneSpec, StartSpec } from '../../../src/manager/engines/engine.ts'
 import type { Load } from '../../../src/manager/lifecycle/auto-engine.ts'
 import type { StandbySettings } from '../../../src/manager/ports/standby.ts'
 import { RecoveryRequiredError } from '../../../src/manager/state/recovery.ts'
 import type { Owner } from '../../../src/syncer/host/control-plane-services.ts'
-import { BROKEN_GATE, type Name } from '../system.ts'
+import { BROKEN_GATE, toVolumeName, type Name } from '../system.ts'
 import type { Process } from './process.ts'
 import type { Keyspace } from './world.ts'
 
@@ -40,11 +40,14 @@ export class FakePlane {
   }
 
   /** Serves a user's request. */
-  serve(key: string | undefined): void {
+  serve(key: string | undefined, isDeletion = false): void {
     this.#requests++
     this.#usedAt = this.#process.clock.steady()
     if (key === undefined) return
-    this.keyspace.keys.set(key, false)
+    if (isDeletion) {
+      this.keyspace.keys.delete(key)
+      this.keyspace.volumes?.delete(toVolumeName(key))
+    } else this.keyspace.keys.set(key, false)
     this.keyspace.revision++
     this.#process.world.changes.emit('pods', this.spec.stateId)
   }
@@ -146,8 +149,9 @@ export function createEngines(process: Process, enqueue: (owner: Owner) => void)
     await process.write('store', () => {
       const keyspace = world.keyspaces.get(id) ?? { revision: 1, keys: new Map<string, boolean>() }
       world.keyspaces.set(id, keyspace)
-      if (seen?.older === 'refuse' && keyspace.revision < seen.revision) throw new StaleStateError(seen.revision)
-      keyspace.revision = Math.max(keyspace.revision, seen?.revision ?? 0) + 1
+      const range = { revision: keyspace.revision, advance: (revision) => (keyspace.revision = revision) }
+      if (seen !== undefined) checkObservedRevision(range, seen)
+      keyspace.revision++
       if (spec.pausedAt !== undefined) for (const key of keyspace.keys.keys()) keyspace.keys.set(key, false)
     })
     signal.throwIfAborted()

@@ -2,11 +2,14 @@
 import assert from 'node:assert/strict'
 import { timestamp } from '../../../src/machinery/codec/times.ts'
 import { TRANSFER_ANNOTATION } from '../../../src/manager/api/virtual-cluster.ts'
+import { annotations } from '../../../src/syncer/identity.ts'
+import { isRetained } from '../../../src/syncer/resources/storage/host-storage.ts'
 import type { Model } from '../model.ts'
 import { CLASS_NAME, NAMES, type Fault, type Name, type SimulatedSystem, type View } from '../system.ts'
 import { listSlices } from './activator.ts'
 import { FakePlane, FakeStandby } from './engines.ts'
 import { Fleet, toKey } from './fleet.ts'
+import { addHostData } from './host-data.ts'
 import { CLUSTERS, NAMESPACE } from './host.ts'
 import { Invariants, readStateId } from './invariants.ts'
 import { Loop } from './loop.ts'
@@ -27,6 +30,8 @@ export class Simulation implements SimulatedSystem {
   readonly #fleet: Fleet
   readonly #invariants: Invariants
   readonly #backups = new Map<Name, readonly string[]>()
+  /** The last annotations of each host claim and snapshot, by `NAME/KEY`. */
+  readonly #hostBackup = new Map<string, object>()
   readonly #lost = new Map<Name, Keyspace>()
   /** The newest revision that a client has seen of each state. */
   readonly #revisions = new Map<string, number>()
@@ -80,7 +85,7 @@ export class Simulation implements SimulatedSystem {
   }
 
   /** Like a client, it connects again after the end of a process. */
-  async request(name: Name, key?: string): Promise<boolean> {
+  async request(name: Name, key?: string, isDeletion = false): Promise<boolean> {
     const woken = new Set<FakeStandby>()
     let isServed = false
     const hasEnded = await this.#loop.run(SETTLE_MS, () => {
@@ -90,7 +95,7 @@ export class Simulation implements SimulatedSystem {
       const plane: unknown = route.to === 'local' && route.plane
       if (plane instanceof FakeStandby && !woken.has(plane) && woken.add(plane)) plane.wake()
       if (!(plane instanceof FakePlane && plane.isRunning)) return route.to === 'nowhere'
-      plane.serve(key)
+      plane.serve(key, isDeletion)
       const [id, { revision }] = [plane.spec.stateId, plane.keyspace]
       assert.ok(revision >= (this.#revisions.get(id) ?? 0), `the revision of ${name} has decreased`)
       this.#revisions.set(id, revision)
@@ -138,8 +143,20 @@ export class Simulation implements SimulatedSystem {
     this.#backups.set(name, this.#view(name).keys!)
   }
 
-  async restore(name: Name): Promise<void> {
-    const { host, uploads } = this.#world
+  deleteData(name: Name, key: string): Promise<boolean> {
+    return this.request(name, key, true)
+  }
+
+  async putBack(name: Name, key: string): Promise<boolean> {
+    if (this.#view(name).hostData.some((one) => one.key === key)) return false
+    const id = readStateId(this.#world, name)
+    addHostData(this.#world, id, name, key, this.#hostBackup.get(`${name}/${key}`))
+    this.#world.changes.emit('pods', id)
+    return true
+  }
+
+  async restore(name: Name, deletesNewerVolumes = false): Promise<void> {
+    const { host, uploads, deletingUploads } = this.#world
     const isRequested = (): boolean => TRANSFER_ANNOTATION in host.findCluster(name)!.metadata.annotations!
     const request = `restore:${this.now()}`
     await this.patch(name, { metadata: { annotations: { [TRANSFER_ANNOTATION]: request } } })
@@ -148,7 +165,8 @@ export class Simulation implements SimulatedSystem {
     const receiver = this.#fleet.findHolder(name)
     await this.#loop.run(UPLOAD_MS)
     // The upload has failed, and the user runs the command again.
-    if (this.#fleet.findHolder(name) !== receiver) return this.restore(name)
+    if (this.#fleet.findHolder(name) !== receiver) return this.restore(name, deletesNewerVolumes)
+    deletingUploads[deletesNewerVolumes ? 'add' : 'delete'](readStateId(this.#world, name))
     uploads.set(readStateId(this.#world, name), this.#backups.get(name)!)
     this.#enqueue(name)
     assert.ok(await this.#loop.run(SETTLE_MS, () => !isRequested()), `the restore of ${name} never ends`)
@@ -260,8 +278,13 @@ export class Simulation implements SimulatedSystem {
   #view(name: Name): View {
     const { host, keyspaces, hostPods } = this.#world
     const pods = [...hostPods].filter(({ cluster }) => cluster === name)
+    const data = [...this.#world.hostData.values()].filter(
+      ({ metadata }) => metadata.annotations![annotations.cluster] === `tenantry/${name}`,
+    )
+    for (const { metadata } of data) this.#hostBackup.set(`${name}/${metadata.name}`, metadata.annotations!)
     return {
       object: host.findCluster(name),
+      hostData: data.map((one) => ({ key: one.metadata.name!, isRetained: isRetained(one) })),
       keys: [...(keyspaces.get(readStateId(this.#world, name))?.keys.keys() ?? [])],
       hostPods: pods.map((pod) => ({ name: pod.name, isTerminating: pod.endsAt !== undefined })),
       running: this.#fleet.findPlane(name)?.spec,

@@ -8,6 +8,7 @@ import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../../src/manager/a
 import type { EntryListener, RegistryEntries, Update } from '../../../src/manager/state/registry-entries.ts'
 import type { StateRegistry } from '../../../src/manager/state/registry.ts'
 import { NO_USAGE } from '../../../src/store/usage.ts'
+import { giveUpStorage } from './host-data.ts'
 import { CLUSTERS } from './host.ts'
 import { EPOCH_MS } from './loop.ts'
 import type { Process } from './process.ts'
@@ -89,7 +90,7 @@ export function createStore(process: Process) {
         const source = keyspaces.get(toStateId(from))
         if (keyspaces.has(toStateId(to))) return 'exists'
         if (source === undefined) return 'missing'
-        keyspaces.set(toStateId(to), { ...source, keys: new Map(source.keys.keys().map((key) => [key, false])) })
+        keyspaces.set(toStateId(to), { revision: source.revision, keys: new Map(source.keys.keys().map((key) => [key, false])) })
         return 'copied'
       }),
   }
@@ -114,7 +115,7 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     hasUpload: (id: string) => world.uploads.has(id),
     isRestoreRequested: (object: VirtualCluster) => readRequest(object) !== undefined,
     awaitsBackup: (object: VirtualCluster) => isRestoreTarget(object) || readIncident(object.status) === 'Restoring',
-    getPendingRestore: (id: string) => world.uploads.get(id) && { file: EMPTY_BACKUP, done: () => forget(id) },
+    getPendingRestore: (id: string) => world.uploads.get(id) && { file: EMPTY_BACKUP, deleteNewerVolumes: world.deletingUploads.has(id), done: () => forget(id) },
     enforceQuarantine: () => undefined,
     async acceptRequest(object: VirtualCluster) {
       const request = readRequest(object)
@@ -122,9 +123,10 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     },
     /** Replaces the callback of `restoreStopped` too, which needs a file and a store. */
     async consumeUpload({ metadata, status }: VirtualCluster, id: StateId) {
-      const seen = Math.max(status?.state?.revision ?? 0, ...world.listPods(id).map(({ revision }) => revision))
+      const seen = Math.max(status?.state?.revision ?? 0, world.findNewestRevision(id))
       world.require(world.writers.get(id)?.isDead !== false, `${id} was restored under its control plane`)
       await process.write('store', () => world.restore(id, seen, false))
+      if (world.deletingUploads.has(id)) await giveUpStorage(process, id)
       await states.loadStoredIds()
       await reportRestored({ metadata })
       await forget(id)

@@ -3,6 +3,7 @@ import { pause } from '../../../src/client/clock.ts'
 import { defaultRules } from '../../../src/syncer/policy/host-rules.ts'
 import type { Name } from '../system.ts'
 import type { FakePlane } from './engines.ts'
+import { createDataSync, giveUpStorage } from './host-data.ts'
 import type { Process } from './process.ts'
 
 const PURGE_POLL_MS = 500
@@ -10,11 +11,13 @@ const PURGE_POLL_MS = 500
 export function createSyncer(process: Process) {
   const { world, resources } = process
   const sessions = new Map<string, FakePlane>()
+  const dataSyncs = new Map<string, () => void>()
   const fenced = new Set<string>()
 
   function sync(id: string): void {
     const plane = sessions.get(id)
     if (plane?.isRunning !== true || fenced.has(id)) return
+    dataSyncs.get(id)!()
     const { keys, revision } = plane.keyspace
     const pods = world.listPods(id)
     for (const pod of pods) if (!keys.has(pod.name)) world.terminate(pod)
@@ -45,7 +48,7 @@ export function createSyncer(process: Process) {
     })
   }
 
-  const newestOnHost = (id: string) => Math.max(0, ...world.listPods(id).map(({ revision }) => revision))
+  const newestOnHost = (id: string) => world.findNewestRevision(id)
   world.changes.on('pods', (id) => sessions.has(id) && void process.call('local', () => sync(id)))
   return {
     rules: defaultRules,
@@ -56,6 +59,7 @@ export function createSyncer(process: Process) {
     withdrawEndpoints: () => undefined,
     holdShards: () => undefined,
     watchAllPods: () => undefined,
+    giveUpStorage: (id: string) => giveUpStorage(process, id),
     newestOnHost,
     readNewestOnHost: newestOnHost,
     listHostPods: (id: string) => world.listPods(id).map(({ name }) => ({ metadata: { namespace: 'default', name } })),
@@ -65,18 +69,23 @@ export function createSyncer(process: Process) {
     add({ uid: id, client }: { uid: string; client: FakePlane }) {
       world.require(sessions.has(id) || world.syncers.get(id)?.isDead !== false, `${id} has two syncers`)
       sessions.set(id, client)
+      const isSynced = (): boolean => dataSyncs.get(id) === syncData && client.isRunning && !fenced.has(id)
+      const syncData = createDataSync(process, client, isSynced)
+      dataSyncs.set(id, syncData)
       world.syncers.set(id, process)
       resources.add(`sync ${id}`)
       return process.call('local', () => sync(id))
     },
     remove(id: string) {
       if (sessions.delete(id)) world.syncers.delete(id)
+      dataSyncs.delete(id)
       resources.delete(`sync ${id}`)
     },
     async purge(id: string, signal: AbortSignal) {
       while ((await process.write('host', () => withdraw(id))).length > 0)
         await pause(process.clock, PURGE_POLL_MS, signal)
       world.exposed.delete(id)
+      for (const { metadata } of world.listHostData(id)) world.hostData.delete(metadata.uid!)
     },
   }
 }

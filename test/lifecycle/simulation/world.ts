@@ -1,7 +1,10 @@
 /** Everything that outlasts a manager's process: the host, the database and the pods. */
 import { EventEmitter } from 'node:events'
+import { REVISION_BUMP } from '../../../src/cluster/storage/revision-check.ts'
+import type { KubeObject } from '../../../src/machinery/object.ts'
+import { annotations, identityOf } from '../../../src/syncer/identity.ts'
 import type { Model } from '../model.ts'
-import type { Name } from '../system.ts'
+import { isDataKey, type Name } from '../system.ts'
 import { Host } from './host.ts'
 import type { Loop } from './loop.ts'
 
@@ -11,6 +14,8 @@ export interface Keyspace {
   revision: number
   /** For a Pod, whether it is bound to a host pod. */
   readonly keys: Map<string, boolean>
+  /** The retained volumes and snapshot contents, by name. */
+  volumes?: Map<string, KubeObject> | undefined
 }
 
 export interface HostPod {
@@ -45,6 +50,11 @@ export class World {
   readonly writers = new Map<string, { readonly isDead: boolean }>()
   readonly syncers = new Map<string, { readonly isDead: boolean }>()
   readonly hostPods = new Set<HostPod>()
+  /** The host claims and snapshots, by uid. */
+  readonly hostData = new Map<string, KubeObject>()
+  createdHostData = 0
+  /** The states whose upload came with `--delete-newer-volumes`. */
+  readonly deletingUploads = new Set<string>()
   /** By cluster name, with the port of the endpoints. */
   readonly services = new Map<string, number | undefined>()
   /** The states that have a Service with a node port. The first pod brings it. */
@@ -72,6 +82,16 @@ export class World {
     return [...this.hostPods].filter((pod) => pod.id === id)
   }
 
+  listHostData(id: string): KubeObject[] {
+    return [...this.hostData.values()].filter((one) => identityOf(one)!.tenant === id)
+  }
+
+  /** The newest revision that the host objects record. */
+  findNewestRevision(id: string): number {
+    const synced = this.listHostData(id).map(({ metadata }) => Number(metadata.annotations![annotations.revision]))
+    return Math.max(0, ...synced, ...this.listPods(id).map(({ revision }) => revision))
+  }
+
   terminate(pod: HostPod): void {
     if (pod.endsAt !== undefined) return
     pod.endsAt = this.loop.now() + GRACE_MS
@@ -87,6 +107,10 @@ export class World {
   restore(id: string, seenRevision: number, keepsPods: boolean): void {
     const before = this.keyspaces.get(id)
     const keys = new Map(this.uploads.get(id)!.map((key) => [key, keepsPods && before?.keys.get(key) === true]))
-    this.keyspaces.set(id, { keys, revision: Math.max(before?.revision ?? 0, seenRevision) + 1 })
+    const isNewer = (key: string): boolean => isDataKey(key) && !keys.has(key)
+    const retains = !this.deletingUploads.has(id) && before?.keys.keys().some(isNewer) === true
+    const bump = retains || (before?.revision ?? 0) < seenRevision ? REVISION_BUMP : 0
+    const revision = Math.max(before?.revision ?? 0, seenRevision) + bump + 1
+    this.keyspaces.set(id, { keys, volumes: before?.volumes, revision })
   }
 }
