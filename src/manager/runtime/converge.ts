@@ -122,5 +122,5 @@ async function describePausedState(
   { object, runtime }: Reconciliation,
 ): Promise<VirtualClusterStatus['state']> {
   if (volatile || !runtime.hasCurrentData || hasHadData(object)) return describeStoredState(store, object, runtime.id)
-  return { revision: 0 }
+  return describeStoredState(store, { ...object, status: { phase: 'Paused', state: { revision: 0 } } }, runtime.id)
 }
