@@ -13,7 +13,11 @@ export async function settle(model: Model, system: System): Promise<void> {
   await system.settle((name, view) => {
     const cluster = model.clusters.get(name)
     if (cluster === undefined)
-      return assert.deepEqual([view.object, view.hostPods, view.hostData], [undefined, [], []], `${name} is not deleted`)
+      return assert.deepEqual(
+        [view.object, view.hostPods, view.hostData],
+        [undefined, [], []],
+        `${name} is not deleted`,
+      )
     assert.ok(view.object, `${name} has disappeared`)
     followMove(cluster, view.object)
     cluster.reached = findExpectation(name, cluster, view)

@@ -52,7 +52,12 @@ test('the sequences with host data pass without a mutation', () =>
 
 for (const [title, wasInUse, without, expected] of [
   ['a restore deletes newer volumes', true, ['putBack', 'discard'], /has lost data/],
-  ['the syncer deletes a host claim that was put back', true, ['restore', 'restoreDeletingVolumes', 'discard'], /has lost data/],
+  [
+    'the syncer deletes a host claim that was put back',
+    true,
+    ['restore', 'restoreDeletingVolumes', 'discard'],
+    /has lost data/,
+  ],
   ['the syncer keeps the data of a deleted claim', false, [], /has kept deleted data/],
 ] as const)
   test(`the model test fails if ${title}`, async (t) => {

@@ -14,7 +14,16 @@ import { query } from '../../support/postgres.ts'
 import { haveEqualShares, type ReplicaSet } from '../../support/replicas.ts'
 import { send } from '../../support/sleep.ts'
 import { isReachable, type Model } from '../model.ts'
-import { AUTHENTICATION, CLASS_NAME, isDataKey, NAMES, type Fault, type Name, type System, type View } from '../system.ts'
+import {
+  AUTHENTICATION,
+  CLASS_NAME,
+  isDataKey,
+  NAMES,
+  type Fault,
+  type Name,
+  type System,
+  type View,
+} from '../system.ts'
 import { describeData, HostData } from './host-data.ts'
 import { Managers } from './managers.ts'
 

@@ -90,7 +90,10 @@ export function createStore(process: Process) {
         const source = keyspaces.get(toStateId(from))
         if (keyspaces.has(toStateId(to))) return 'exists'
         if (source === undefined) return 'missing'
-        keyspaces.set(toStateId(to), { revision: source.revision, keys: new Map(source.keys.keys().map((key) => [key, false])) })
+        keyspaces.set(toStateId(to), {
+          revision: source.revision,
+          keys: new Map(source.keys.keys().map((key) => [key, false])),
+        })
         return 'copied'
       }),
   }
@@ -115,7 +118,12 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     hasUpload: (id: string) => world.uploads.has(id),
     isRestoreRequested: (object: VirtualCluster) => readRequest(object) !== undefined,
     awaitsBackup: (object: VirtualCluster) => isRestoreTarget(object) || readIncident(object.status) === 'Restoring',
-    getPendingRestore: (id: string) => world.uploads.get(id) && { file: EMPTY_BACKUP, deleteNewerVolumes: world.deletingUploads.has(id), done: () => forget(id) },
+    getPendingRestore: (id: string) =>
+      world.uploads.get(id) && {
+        file: EMPTY_BACKUP,
+        deleteNewerVolumes: world.deletingUploads.has(id),
+        done: () => forget(id),
+      },
     enforceQuarantine: () => undefined,
     async acceptRequest(object: VirtualCluster) {
       const request = readRequest(object)
