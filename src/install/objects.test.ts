@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { isEscalationPolicy } from './kinds.ts'
 import { renderObjects } from './objects.ts'
 import { resolveOptions, mergeSources } from './values.ts'
 
@@ -15,4 +16,13 @@ test('an installation has no roles or bindings if rbac.create or its alias right
   assert.deepEqual(listRbacObjects('rights.install=false'), [])
   assert.deepEqual(listRbacObjects('rbac.create=false', 'rights.install=true'), [])
   assert.deepEqual(listRbacObjects('rbac.create=true', 'rights.install=false'), [])
+})
+
+test('Helm keeps the admission policies wherever it keeps the CRDs', () => {
+  const objects = renderObjects(resolveOptions({}), { namespace: 'tenantry', version: '0.1.0', serves: () => false })
+  const kept = objects.filter((one) => isEscalationPolicy(one) || one.kind === 'CustomResourceDefinition')
+  assert.deepEqual(
+    new Set(kept.map(({ metadata }) => metadata.annotations['helm.sh/resource-policy'])),
+    new Set(['keep']),
+  )
 })
