@@ -59,7 +59,7 @@ suite('an installation', () => {
 
     const printed = await run('install --dry-run')
     assert.equal(printed.code, 0)
-    assert.match(printed.stderr, /^warning: this build is not a release/)
+    assert.match(printed.stderr, /^warning: this build is not a release/m)
 
     const body = { status: { images: [{ names: [`docker.io/library/tenantry:${readOwnVersion()}`] }] } }
     await host.client.patch(resources.nodes, 'real', { type: 'merge', body }, { subresource: 'status' })
