@@ -114,7 +114,7 @@ test('retention keeps the backups of discarded data, and restore asks which data
     ['empty', 'StateLost'],
   ]) {
     await restart(directory)
-    assert.match(await waitForReason('a', reason), /data directory, or run "tenantry restore"/)
+    assert.match(await waitForReason('a', reason), /data directory, .*or run "tenantry restore"/)
     await annotate('a', 'lost-state', 'discard')
     await connect('a')
     await current.manager.settled(at.namespace, 'a')
