@@ -251,6 +251,7 @@ test('a restore asks only about the unnamed clusters that it replaces, and a no 
   await restore(file, { confirm, names: ['asked'] })
   await remove('asked')
   assert.match(await restore(file, { confirm }), /was restored/)
+  assert.doesNotMatch(messages.join('\n'), /retains/)
   await remove('asked')
 })
 

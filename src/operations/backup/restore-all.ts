@@ -5,7 +5,6 @@ import { readIncident } from '../../manager/api/lifecycle.ts'
 import { RESTORED_BACKUP_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, isTenantryUnserved, toCliError } from '../errors.ts'
 import { findLeaseExpiry } from '../manager-liveness.ts'
-import { hasAdoptedState } from '../orphans.ts'
 import { formatCount } from '../plural.ts'
 import type { Host } from '../virtual-clusters.ts'
 import { describeKeys, describeResult } from './plan-text.ts'
@@ -129,9 +128,11 @@ export async function applyPlan(
 ): Promise<{ readonly object: VirtualCluster; readonly result: RestorePlan }> {
   const warning = describeKeys(plan)
   if (warning !== undefined) host.notify(warning)
-  const object = await restoreBackup(host, plan.backup, settings)
-  const hasReplaced = plan.action === 'create' && hasAdoptedState(object)
-  const result = hasReplaced ? { ...plan, changes: 'they belong to an earlier virtual cluster of this name' } : plan
+  let result = plan
+  const onAdopted = (): void => {
+    result = { ...plan, changes: 'they belong to an earlier virtual cluster of this name' }
+  }
+  const object = await restoreBackup(host, plan.backup, { ...settings, onAdopted })
   for (const line of describeResult(result, settings)) host.notify(line)
   return { object, result }
 }

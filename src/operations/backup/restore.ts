@@ -113,6 +113,8 @@ export interface RestoreSettings {
   readonly changeSpec?: ((saved: object) => object) | undefined
   /** Fails with an AdoptedDataError if the store still has the data of a lost VirtualCluster of this name. @default false */
   readonly keepsAdoptedData?: boolean
+  /** Called if the VirtualCluster that the restore has created continues an earlier one. Only a check before the upload can tell. */
+  readonly onAdopted?: () => void
   /** Leaves out the objects of `oversizedKeys`. @default false */
   readonly skipOversized?: boolean
   readonly timeoutSeconds: number
@@ -178,6 +180,7 @@ export async function restoreBackup(
     )
     if (copy) await requireNoData(host, namespace, name)
     if (settings.keepsAdoptedData === true) await requireNoAdoptedData(host, namespace, name, timeoutSeconds)
+    if (target.created && hasAdoptedState(await getVirtualCluster(host, namespace, name))) settings.onAdopted?.()
     const deleteNewerVolumes = settings.deleteNewerVolumes === true
     // A new VirtualCluster may have adopted the data of a lost one.
     const hasVolumes = (now: VirtualCluster): boolean => hasData(now) || hasAdoptedState(now)
