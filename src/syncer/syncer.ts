@@ -258,7 +258,7 @@ export class Syncer {
   /** Returns the number of a virtual cluster's claims whose host claim is missing, or undefined unless it is being synced. */
   countLostClaims(uid: string): number | undefined {
     const session = this.#engine.sessions.get(uid)
-    return session?.events && countLostClaims(session.informers.PersistentVolumeClaim)
+    return session?.events && countLostClaims(session.informers)
   }
 
   /** Returns the entries of `hostServices` and `publishedServices` that are not in effect. Undefined until they are applied. */

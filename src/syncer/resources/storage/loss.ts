@@ -17,7 +17,8 @@ export const hasHostVolume = ({ spec: { volumeName } }: PersistentVolumeClaim): 
   volumeName === undefined || volumeName.startsWith('pvc-')
 
 /** Counts the claims whose host claim is missing. The index keeps the other claims from being decoded each time. */
-export function countLostClaims(claims: Informer): number {
+export function countLostClaims(informers: { readonly PersistentVolumeClaim: Informer }): number {
+  const claims = informers.PersistentVolumeClaim
   claims.addIndex(LOST_INDEX, (object) => {
     const claim = object as PersistentVolumeClaim
     return claim.status?.phase === 'Lost' && hasHostVolume(claim) ? ['yes'] : []
