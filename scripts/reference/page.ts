@@ -85,11 +85,12 @@ If it differs from \`tenantry\`, a command that changes something exits with cod
 | \`-l SELECTOR\` | Both namespaces have a match. |
 | \`delete --all\` | \`tenantry\` has a virtual cluster. |
 
-A context's namespace that you may not read counts as having a match. The namespace \`default\`, and that of a pod that runs the command, count only if you can see a match there.
+A namespace that you may not read makes nothing ambiguous. If only the context's namespace has the name, the command uses \`tenantry\` and warns.
+For \`delete --all\`, the namespace \`default\`, and that of a pod that runs the command, count only if they have a virtual cluster.
 \`connect\` counts as a change, except for a plain \`--print\`. In \`delete shop/a b\`, the name \`b\` is looked up in \`tenantry\`, and is rejected if \`shop\` has it too.
 
 \`list -o name\` prints \`NAMESPACE/NAME\` wherever the bare name would not lead to the listed cluster. With \`-n\`, a name stays bare unless it
-would lead to another cluster without that option, so give the next command the same \`-n\`.
+would lead to another cluster without that option, so give the next command the same \`-n\`. \`create\` and \`fork\` print their result by this second rule.
 
 ## Commands
 

@@ -2,6 +2,9 @@
 import { isPathSegmentName } from '../machinery/names.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
 
+/** `kubectl get -o name` writes this before the slash. No namespace has a dot in its name. */
+const KUBECTL_PREFIX = 'virtualcluster.tenantry.dev'
+
 export interface ClusterName {
   readonly namespace: string | undefined
   readonly name: string
@@ -12,6 +15,12 @@ export function parseClusterName(word: string): ClusterName {
   const parts = word.split('/')
   if (parts.length > 2 || parts.some((part) => part === '' || isPathSegmentName(part).length > 0))
     throw new CliError(`"${word}" is not a name of a virtual cluster`, exitCodes.usage, 'Write NAME or NAMESPACE/NAME.')
+  if (parts.length === 2 && parts[0] === KUBECTL_PREFIX)
+    throw new CliError(
+      `"${word}" is a name from kubectl, which does not say the namespace of the virtual cluster`,
+      exitCodes.usage,
+      'Write NAME or NAMESPACE/NAME, as "tenantry list -o name" does.',
+    )
   return { name: parts.pop()!, namespace: parts.pop() }
 }
 

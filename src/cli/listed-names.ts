@@ -1,4 +1,4 @@
-/** Formats the names of `list -o name`, which are the arguments of other commands. */
+/** Formats the names that `list -o name`, `create` and `fork` print, which are the arguments of other commands. */
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
@@ -29,6 +29,18 @@ export async function formatListedNames(
   const names: string[] = []
   for (const one of clusters) names.push((await needsNamespace(one)) ? `${one.namespace}/${one.name}` : one.name)
   return names
+}
+
+/** Writes `NAMESPACE/NAME` if the bare name leads to another virtual cluster, or is ambiguous, without --namespace. */
+export async function formatCreatedName({ host, namespace, name }: TargetCluster): Promise<string> {
+  try {
+    const choice = await chooseNamespace(host)
+    const others = namespace === choice.namespace ? choice.alternatives : [choice]
+    if ((await findConflict(others, (other) => checkPresence(host.client, other, name))) === undefined) return name
+  } catch {
+    // The virtual cluster exists, so the command must succeed, and the qualified name is always correct.
+  }
+  return `${namespace}/${name}`
 }
 
 /** Lists each namespace once, instead of requesting each name. */

@@ -48,20 +48,12 @@ export async function checkPresence(client: Client, namespace: string, name: str
   }
 }
 
-export interface Conflict {
-  readonly namespace: string
-  readonly presence: Exclude<Presence, 'absent'>
-}
-
-/** Returns the first alternative that has a match, or that the user has selected and may not read. */
+/** Returns the first namespace that has a match. A user cannot have meant a namespace that they may not read. */
 export async function findConflict(
-  alternatives: readonly ContextNamespace[],
+  alternatives: readonly { readonly namespace: string }[],
   check: (namespace: string) => Promise<Presence>,
-): Promise<Conflict | undefined> {
-  for (const { namespace, isSelected } of alternatives) {
-    const presence = await check(namespace)
-    if (presence === 'present' || (presence === 'forbidden' && isSelected)) return { namespace, presence }
-  }
+): Promise<string | undefined> {
+  for (const { namespace } of alternatives) if ((await check(namespace)) === 'present') return namespace
   return undefined
 }
 
@@ -69,10 +61,10 @@ export async function findConflict(
 export function listNeighborNamespaces(
   qualified: ReadonlyMap<string, readonly { readonly name: string }[]>,
   name: string,
-): ContextNamespace[] {
+): { namespace: string }[] {
   return [...qualified]
     .filter(([, clusters]) => !clusters.some((cluster) => cluster.name === name))
-    .map(([namespace]) => ({ namespace, isSelected: true }))
+    .map(([namespace]) => ({ namespace }))
 }
 
 export function readNamespace(input: Input): string {

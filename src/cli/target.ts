@@ -113,7 +113,7 @@ function printChoice(host: OpenHost, { namespace, alternatives }: NamespaceChoic
 
 /** Checks every name before the command acts on any. @throws CliError for an ambiguous name */
 async function resolveNames(
-  { client }: OpenHost,
+  { client, notify }: OpenHost,
   { namespace, alternatives }: NamespaceChoice,
   names: readonly ClusterName[],
   { intent }: TargetRequest,
@@ -127,15 +127,16 @@ async function resolveNames(
     const check = (other: string) => checkPresence(client, other, name)
     const others = [...(intent === 'change' ? alternatives : []), ...listNeighborNamespaces(elsewhere, name)]
     const conflict = await findConflict(others, check)
-    if (conflict === undefined || (await check(namespace)) === 'absent') continue
-    const cause =
-      conflict.presence === 'present'
-        ? `it can mean ${conflict.namespace}/${name} or ${namespace}/${name}`
-        : `you may not read namespace "${conflict.namespace}", which may also have a virtual cluster of this name`
-    throw new CliError(
-      `the name "${name}" is ambiguous: ${cause}`,
-      exitCodes.usage,
-      `Nothing was changed. Write ${conflict.namespace}/${name} or ${namespace}/${name}.`,
+    if (conflict === undefined) continue
+    if ((await check(namespace)) !== 'absent')
+      throw new CliError(
+        `the name "${name}" is ambiguous: it can mean ${conflict}/${name} or ${namespace}/${name}`,
+        exitCodes.usage,
+        `Nothing was changed. Write ${conflict}/${name} or ${namespace}/${name}.`,
+      )
+    // Otherwise `create --upgrade` and `delete --ignore-not-found` would succeed without a word about that virtual cluster.
+    notify(
+      `warning: "${name}" means ${namespace}/${name}; to select the existing virtual cluster, write ${conflict}/${name}`,
     )
   }
   return [...new Map(found.map((one) => [`${one.namespace}/${one.name}`, one])).values()]
@@ -190,22 +191,20 @@ async function rejectAmbiguousSelection(
   labelSelector: string | undefined,
   list: Lister,
 ): Promise<void> {
-  const selected = labelSelector === undefined ? alternatives.find(({ isSelected }) => isSelected) : undefined
-  const conflict =
-    selected ??
-    (await findConflict(alternatives, async (other) => {
-      try {
-        return (await list(other)).length > 0 ? 'present' : 'absent'
-      } catch (error) {
-        if (isReason(error, 'Forbidden')) return 'forbidden'
-        throw error
-      }
-    }))
+  const conflict = await findConflict(alternatives, async (other) => {
+    const isSelected = alternatives.some((one) => one.namespace === other && one.isSelected)
+    try {
+      return (await list(other)).length > 0 || (labelSelector === undefined && isSelected) ? 'present' : 'absent'
+    } catch (error) {
+      if (isReason(error, 'Forbidden')) return 'forbidden'
+      throw error
+    }
+  })
   if (conflict === undefined) return
   const subject = labelSelector === undefined ? '--all' : `the selector "${labelSelector}"`
   throw new CliError(
-    `${subject} is ambiguous: it can mean the context's namespace "${conflict.namespace}" or namespace "${namespace}"`,
+    `${subject} is ambiguous: it can mean the context's namespace "${conflict}" or namespace "${namespace}"`,
     exitCodes.usage,
-    `Nothing was changed. Add -n ${conflict.namespace} or -n ${namespace}.`,
+    `Nothing was changed. Add -n ${conflict} or -n ${namespace}.`,
   )
 }

@@ -150,16 +150,38 @@ test('the namespace of the current virtual cluster counts as that of the context
   await reject('delete web', AMBIGUOUS)
 })
 
-test('a namespace that the user may not read makes a name ambiguous only if the user has selected it', async () => {
-  const user = await createUser('tenantry')
-  useContext('dev', user)
-  await reject('delete web', /"web" is ambiguous: you may not read namespace "dev"/)
-  await reject('delete -l app=web', /the selector "app=web" is ambiguous/)
-  await reject('delete absent', /there is no virtual cluster "absent"/, 3)
-  assert.deepEqual(await listNames(), ['tenantry/api', 'tenantry/web'])
-  useContext('default', user)
-  await succeed('delete web --dry-run')
-  await succeed('delete --all --dry-run')
+test('a namespace that the user may not read makes no name or selection ambiguous', async () => {
+  useContext('dev', await createUser('tenantry'))
+  for (const words of ['web', '-l app=web', '--all'])
+    assert.match((await succeed(`delete ${words} --dry-run`)).stderr, /using namespace "tenantry".*"web" would be/s)
+  await succeed('pause web')
+  assert.deepEqual(await listPaused(), ['tenantry/web'])
+  await succeed('resume -l app=web')
+  assert.deepEqual(await listNames(), ['api', 'web'])
+})
+
+test('a command warns if only the namespace of the context has the name', async () => {
+  useContext('dev')
+  const warning = /^warning: "db" means tenantry\/db; to select the existing virtual cluster, write dev\/db$/m
+  for (const line of ['delete db --ignore-not-found', 'create db --upgrade --dry-run=server'])
+    assert.match((await succeed(line)).stderr, warning, line)
+  assert.doesNotMatch((await succeed('delete api absent --ignore-not-found --dry-run')).stderr, /warning/)
+})
+
+test('the name that create and fork print leads to no other virtual cluster', async () => {
+  const printName = async (line: string) => (await succeed(line)).stdout
+  assert.equal(await printName('create dev/web --upgrade'), 'dev/web\n')
+  assert.equal(await printName('create db -n dev --upgrade'), 'db\n')
+  assert.equal(await printName('create web --upgrade'), 'web\n')
+  assert.equal(await printName('fork dev/db dev/api --paused'), 'dev/api\n')
+  assert.equal(await printName('create dev/api --upgrade'), 'dev/api\n')
+  await succeed('delete dev/api')
+  useContext('dev')
+  assert.equal(await printName('create web -n tenantry --upgrade'), 'tenantry/web\n')
+})
+
+test('a name from "kubectl get -o name" is rejected, also with --ignore-not-found', async () => {
+  await reject('delete virtualcluster.tenantry.dev/web --ignore-not-found', /"tenantry list -o name"/)
 })
 
 test("a user without permissions in the default namespace acts in the context's namespace", async () => {
@@ -177,6 +199,8 @@ test('a selection without a namespace is rejected if it can mean that of the con
   useContext('empty')
   await reject('delete --all', /--all is ambiguous/)
   await succeed('delete --all -n tenantry --dry-run')
+  useContext('default')
+  await succeed('delete --all --dry-run')
 })
 
 test('list -o name qualifies only the names that need it', async () => {

@@ -16,6 +16,7 @@ import { addInitFlags, initOption } from '../flags/init.ts'
 import { ttlOption } from '../flags/ttl.ts'
 import { acceptVersionOption, kubernetesVersionOption } from '../flags/kubernetes.ts'
 import { labelsOption } from '../flags/labels.ts'
+import { formatCreatedName } from '../listed-names.ts'
 import { resolveTarget } from '../target.ts'
 import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
 import { print, printMessage } from '../output.ts'
@@ -221,16 +222,17 @@ export const command: Command = {
       printMessage(
         `note: a change of spec.init is not applied while virtual cluster "${name}" is paused, asleep or quarantined`,
       )
+    const printedName = await formatCreatedName({ host, namespace, name })
     if (running.status!.phase === 'Paused') {
       printMessage(`virtual cluster "${name}" is paused; resume it with "${host.again(`resume ${name}`)}"`)
-      print(readString(input, 'output'), summarizeCluster(running), () => `${name}\n`)
+      print(readString(input, 'output'), summarizeCluster(running), () => `${printedName}\n`)
       return exitCodes.ok
     }
     printMessage(`virtual cluster "${name}" is ready at ${running.status!.endpoint!} ${elapsed()}`)
     const exposed = running.status!.conditions?.find(({ type }) => type === 'Exposed')
     if (exposed?.reason === 'Refused' || exposed?.reason === 'Waiting')
       printMessage(`warning: the API server is not exposed: ${exposed.message}`)
-    print(readString(input, 'output'), summarizeCluster(running), () => `${name}\n`)
+    print(readString(input, 'output'), summarizeCluster(running), () => `${printedName}\n`)
     if (input.options['connect'] === true) {
       const { connect } = await import('./connect.ts')
       return await connect({ host, namespace, name }, { ...input, options: { ...input.options, background: true } })

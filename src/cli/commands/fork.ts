@@ -14,6 +14,7 @@ import { printRuleProblems } from '../../operations/rule-notes.ts'
 import { describeFork } from '../../operations/fork-notes.ts'
 import { acceptVersionOption } from '../flags/kubernetes.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
+import { formatCreatedName } from '../listed-names.ts'
 import { resolveTarget } from '../target.ts'
 import { createOnHost, explainRejection } from '../../operations/new-cluster.ts'
 import { print, printMessage } from '../output.ts'
@@ -85,7 +86,8 @@ export const command: Command = {
     printExpiryNotice(host, fork)
     printRuleProblems(host, fork)
     printAuditWarning(host, fork)
-    print(readString(input, 'output'), summarizeCluster(fork), () => `${name}\n`)
+    const printedName = await formatCreatedName({ host, namespace, name })
+    print(readString(input, 'output'), summarizeCluster(fork), () => `${printedName}\n`)
     const next =
       phase === 'Paused' ? host.again(`resume ${name}`) : `${host.again(`connect ${name}`)} -- kubectl get pods -A`
     printMessage(`next: ${next}`)
