@@ -1,6 +1,6 @@
 /** The flags for the egress policy: the addresses that tenants' API servers may connect to. */
 import { createEgressPolicy, SENSITIVE_RANGES, type EgressOptions } from '../../apiserver/dial/egress-policy.ts'
-import { readString, type Command, type Input } from '../command.ts'
+import { readString, readStrings, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 
 export const egressOptions: Command['options'] = {
@@ -15,7 +15,8 @@ export const egressOptions: Command['options'] = {
     value: 'CIDR,…',
     aliases: ['egress-deny'],
     description:
-      "addresses that tenants' webhooks, API services and DNS settings may not use, in addition to loopback, link-local and metadata addresses",
+      "addresses that tenants' webhooks, API services and DNS settings may not use, in addition to loopback, link-local and metadata addresses; can be repeated",
+    multiple: true,
   },
   'local-calls': {
     type: 'boolean',
@@ -27,10 +28,10 @@ export const egressOptions: Command['options'] = {
 
 /** @throws CliError if a value is not a CIDR range */
 export function readEgressFlags(input: Input): EgressOptions {
-  const list = (name: string) => (readString(input, name) ?? '').split(',').filter((range) => range !== '')
+  const split = (text = '') => text.split(',').filter((range) => range !== '')
   const options: EgressOptions = {
-    allowed: list('allow-calls'),
-    denied: [...SENSITIVE_RANGES, ...list('deny-calls')],
+    allowed: split(readString(input, 'allow-calls')),
+    denied: [...SENSITIVE_RANGES, ...split(readStrings(input, 'deny-calls').join())],
     ...(input.options['local-calls'] === true && { outside: false }),
   }
   try {
