@@ -53,6 +53,10 @@ const expectBehind = (name, count) =>
     const object = await host.client.get(classes, name)
     return object.status?.virtualClustersBehind === count && object
   })
+const expectBehindMetric = (name, count) =>
+  eventually(`the metric counts ${count}`, () =>
+    manager.runtime.registry.render().includes(`\ntenantry_class_virtual_clusters_behind{class="${name}"} ${count}\n`),
+  )
 const expectClassGone = (name) =>
   eventually('the class is gone', async () =>
     (await host.client.list(classes)).items.every(({ metadata }) => metadata.name !== name),
@@ -93,6 +97,7 @@ test('a cluster holds back only the fields that it cannot take, and its class co
   await assert.rejects(leaked.get(resources.namespaces, 'default'), /Unauthorized/)
   await leaked.close()
   assert.match(find(await expectBehind('teams', 1), 'Ready').message, /behind: tenantry\/teams$/)
+  await expectBehindMetric('teams', 1)
 
   // Neither a dry run nor the manager rejects an edit of another field, and a typo leaves the API server running.
   await checkPrediction({ client: host.client, notify() {} }, held, {})
@@ -104,6 +109,7 @@ test('a cluster holds back only the fields that it cannot take, and its class co
 
   await setDefaults('teams', taken)
   await expectBehind('teams', 0)
+  await expectBehindMetric('teams', 0)
   assert.equal((await expectGeneration('teams', 3)).status.class.heldBack, undefined)
 })
 

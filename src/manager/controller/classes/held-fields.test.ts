@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { getEffectiveSpec } from '../../api/effective-spec.ts'
 import { predictSpecProblem } from '../../runtime/settings/field-checks.ts'
-import { fitDefaults, listWithdrawn } from './held-fields.ts'
+import { digestHeldFields, fitDefaults, listWithdrawn } from './held-fields.ts'
 
 const served = (version) => ({ version, kubernetes: { version } })
 
@@ -67,4 +67,20 @@ test('listWithdrawn reads a stored status.class', () => {
     '{"defaults":{"weight":2,"storeLimit":"1Gi","isolation":{"podSecurity":"privileged"}},"unserved":["weight","isolation.podSecurity"]}',
   )
   assert.deepEqual(listWithdrawn(applied, { weight: 2 }), ['isolation.podSecurity'])
+})
+
+test('digestHeldFields matches a stored status.class.heldBackDigest until a held field is edited', () => {
+  const stored = [
+    '{"heldBack":["kubernetes"],"heldBackDigest":"44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"}',
+    '{"heldBack":["kubernetes","storeLimit","isolation.profile"],"heldBackDigest":"0b323e98c5c61b4264f8305a978fc6758e64b17dfe087bf66686995ed8da6240"}',
+  ].map((text) => JSON.parse(text))
+  const isolation = { quota: { pods: 5 }, podSecurity: 'restricted' }
+  const spec = { className: 'teams', kubernetes: { version: 'v1.36' }, storeLimit: '1Gi', isolation, weight: 2 }
+  const match = (edit) =>
+    stored.map(
+      ({ heldBack, heldBackDigest }) => digestHeldFields({ spec: { ...spec, ...edit } }, heldBack) === heldBackDigest,
+    )
+  assert.deepEqual(match({}), [true, true])
+  assert.deepEqual(match({ weight: 3, kubernetes: {} }), [true, true])
+  assert.deepEqual(match({ isolation: { ...isolation, podSecurity: 'privileged' } }), [true, false])
 })
