@@ -68,10 +68,17 @@ export function parseOptionsSecret(secret: KubeObject): StoredOptions | undefine
 
 /** False after an interrupted upgrade, an edit of the Secret, or an apply by a release that stores no options. */
 export function describesManager(secret: KubeObject, manager: KubeObject): boolean {
-  return (
-    manager.metadata.annotations?.[DIGEST_ANNOTATION] === computeDigest(secret) &&
-    isSetByInstaller(manager, 'f:metadata', 'f:annotations', `f:${DIGEST_ANNOTATION}`)
-  )
+  return manager.metadata.annotations?.[DIGEST_ANNOTATION] === computeDigest(secret) && hasDigest(manager)
+}
+
+const hasDigest = (manager: KubeObject): boolean =>
+  manager.metadata.annotations?.[DIGEST_ANNOTATION] !== undefined &&
+  isSetByInstaller(manager, 'f:metadata', 'f:annotations', `f:${DIGEST_ANNOTATION}`)
+
+/** The releases that store no options lack `podCIDRs`, so a rollback to one of them cannot repeat that option. */
+export function selectUnrepeatable(stored: StoredOptions | undefined, manager: KubeObject | undefined): ChosenOptions {
+  const podCIDRs = stored?.options['podCIDRs']
+  return podCIDRs === undefined || manager === undefined || hasDigest(manager) ? {} : { podCIDRs }
 }
 
 const getData = (secret: KubeObject): string => (secret['data']?.[KEY] ?? '') as string

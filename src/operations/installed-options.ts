@@ -14,6 +14,7 @@ import {
   describesManager,
   OPTIONS_SECRET_NAME,
   parseOptionsSecret,
+  selectUnrepeatable,
   type StoredOptions,
 } from '../install/stored-options.ts'
 import { NAME } from '../install/workload.ts'
@@ -99,7 +100,8 @@ async function findOptions(client: Client, namespace: string): Promise<FoundOpti
     hasClassCrd: await hasClassCrd(client),
     releasedImage: readBuildInfo().image,
   })
-  const installed = { version: manager?.metadata.labels?.[OWN_LABELS.version] ?? readOwnVersion(), options }
+  const version = manager?.metadata.labels?.[OWN_LABELS.version] ?? readOwnVersion()
+  const installed = { version, options: { ...selectUnrepeatable(stored, manager), ...options } }
   if (isComplete) return { installed, source: 'objects', stale: stored }
   const kinds = new Set(objects.map(({ kind }) => kind))
   const isDamaged =

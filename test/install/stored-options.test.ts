@@ -108,6 +108,19 @@ suite('the options of an installation', () => {
     assert.match(messages.at(-2)!, /^warning: .* option extraArgs: \["--isolation=dedicated"\] -> \[\]$/)
   })
 
+  test('podCIDRs outlives a rollback to a build without that option, but not an interrupted removal', async () => {
+    const podCIDRs = ['198.19.0.0/16']
+    await install({ ...OPTIONS, podCIDRs }, { force: true })
+    const { data } = await host.client.get(resources.secrets, 'tenantry-options', at)
+    await installAsEarlierBuild(OPTIONS)
+    assert.deepEqual(await read(), { ...OPTIONS, podCIDRs })
+
+    await install(OPTIONS)
+    await host.client.patch(resources.secrets, 'tenantry-options', { type: 'merge', body: { data } }, at)
+    assert.deepEqual(await read(), OPTIONS)
+    await host.client.delete(resources.secrets, 'tenantry-options', at)
+  })
+
   test('uninstall keeps the options, also those that only the objects had, until --reset-values', async () => {
     await installAsEarlierBuild(OPTIONS)
     await remove()
