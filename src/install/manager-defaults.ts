@@ -15,18 +15,22 @@ export function readManagerDefaults(options: Options): PolicyDefaults {
 }
 
 /** Returns the last value of a flag, as the manager does. */
-function findFlag(args: readonly string[], flag: string): string | undefined {
-  return args
-    .flatMap((arg, index) => {
-      if (args[index - 1] === flag) return [arg]
-      return arg.startsWith(`${flag}=`) ? [arg.slice(flag.length + 1)] : []
-    })
-    .at(-1)
+const findFlag = (args: readonly string[], flag: string): string | undefined => listFlagValues(args, flag).at(-1)
+
+/** @param names a flag and its aliases */
+export function listFlagValues(args: readonly string[], ...names: readonly string[]): string[] {
+  return args.flatMap((arg, index) => {
+    if (names.includes(args[index - 1] ?? '')) return [arg]
+    return names.filter((name) => arg.startsWith(`${name}=`)).map((name) => arg.slice(name.length + 1))
+  })
+}
+
+export function parseIsolation(text: string): object | undefined {
+  return PROFILE_NAMES.includes(text) ? { profile: text } : parseInlineSettings(text)
 }
 
 /** Returns undefined for the name of a file, which only the manager's pod can read, and for invalid YAML. */
-function parseIsolation(text: string): object | undefined {
-  if (PROFILE_NAMES.includes(text)) return { profile: text }
+export function parseInlineSettings(text: string): object | undefined {
   try {
     const { value } = decodeYaml(text)
     return typeof value === 'object' && value !== null && !Array.isArray(value) ? value : undefined

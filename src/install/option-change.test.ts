@@ -39,6 +39,58 @@ test('applyChange rejects a list that omits isolation or the database, unless --
   assert.throws(() => apply({ extraEnv }, { extraEnv: [{ name: 'A' }] }), /lacks its TENANTRY_DATABASE_URL/)
 })
 
+test('applyChange takes a list without a value for an omission, and only an empty list for a removal', () => {
+  const stored = {
+    extraArgs: ['--isolation=dedicated'],
+    extraEnv: [{ name: 'TENANTRY_ENCRYPTION_KEYS' }],
+    podCIDRs: ['198.19.0.0/16'],
+    namespaces: ['a'],
+  }
+  for (const name of Object.keys(stored)) {
+    assert.throws(() => apply(stored, { [name]: null }), new RegExp(`: ${name} has no value.*--unset ${name}`))
+    assert.deepEqual(apply(stored, { [name]: [] })[name], [])
+    assert.equal(apply(stored, { [name]: null }, { unset: [name] })[name], null)
+  }
+  assert.deepEqual(apply({ extraArgs: ['--http2=node'] }, { extraArgs: null }), { extraArgs: null })
+  assert.deepEqual(apply(stored, { namespaces: ['b'] }).namespaces, ['b'])
+})
+
+test('applyChange rejects a list that no longer covers a blocked range', () => {
+  const stored = { podCIDRs: ['198.19.0.0/16', '2001:db8::/56'] }
+  assert.throws(() => apply(stored, { podCIDRs: ['198.19.0.0/16', '100.64.0.0/16'] }), /lacks its 2001:db8::\/56;/)
+  assert.doesNotThrow(() => apply(stored, { podCIDRs: ['2001:db8::/48', '198.18.0.0/15'] }))
+  for (const flag of ['--deny-calls', '--pod-cidr']) {
+    const before = { extraArgs: [flag, '10.0.0.0/8,172.16.0.0/12', `${flag}=192.168.0.0/16`] }
+    assert.throws(
+      () => apply(before, { extraArgs: [`${flag}=10.0.0.0/8`] }),
+      new RegExp(`lacks its ${flag} 172.16.0.0/12,192.168.0.0/16;`),
+    )
+    assert.doesNotThrow(() => apply(before, { extraArgs: [`${flag}=128.0.0.0/1,10.0.0.0/8`] }))
+  }
+})
+
+test('applyChange rejects an --isolation or --rules that is weaker by an omitted field, but not by a given value', () => {
+  const closed = '--isolation={networkPolicy: {publicEgress: {enabled: false}}, quota: {pods: 5, services: 3}}'
+  const change = (before: string, ...extraArgs: string[]) => apply({ extraArgs: [before] }, { extraArgs })
+  const quota = '--isolation={quota: {pods: 50}}'
+  assert.throws(() => change('--isolation=dedicated', quota), /lacks its isolation\.nodeSelector and isolation\.net/)
+  assert.throws(() => change('--isolation=dedicated', '--isolation=dedicated', quota), /isolation\.networkPolicy/)
+  assert.throws(
+    () => change(closed, '--isolation', '{networkPolicy: {}, quota: {pods: 9}}'),
+    /lacks its isolation\.networkPolicy\.publicEgress and isolation\.quota\.services;/,
+  )
+  assert.throws(() => change('--rules={storageClasses: [a]}', '--rules={volumes: []}'), /its rules\.storageClasses;/)
+  for (const [before, after] of [
+    ['--isolation=dedicated', '--isolation=shared'],
+    ['--isolation=shared', quota],
+    [closed, '--isolation={networkPolicy: {enabled: false}, quota: {pods: 50, services: 30}}'],
+    ['--isolation={podSecurty: restricted}', '--isolation={podSecurity: restricted}'],
+    [closed, '--isolation=/data/defaults.yaml'],
+    ['--rules={ingressClasses: [a]}', '--rules={preemption: true}'],
+  ])
+    assert.doesNotThrow(() => change(before, after), after)
+})
+
 test('applyChange never keeps the image of another version, or a digest that would override a new tag', () => {
   const mirror = { 'image.repository': 'mirror.example/tenantry' }
   assert.deepEqual(apply(mirror, {}, {}, '1.1.0'), mirror)

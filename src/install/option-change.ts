@@ -1,6 +1,7 @@
 /** Applies the flags of one `tenantry install` to the options that the installation already has. */
 import { isObject, own } from '../machinery/json-value.ts'
 import type { Json } from './json.ts'
+import { rejectOmissions } from './omissions.ts'
 import { OPTIONS, optionNames, type OptionName } from './options.ts'
 import type { StoredOptions } from './stored-options.ts'
 import { OptionError, suggestOption, type ChosenOptions } from './values.ts'
@@ -12,23 +13,6 @@ export interface OptionChange {
   /** Whether all options are dropped before `set` applies. */
   readonly resets: boolean
 }
-
-/** The manager's flags that confine tenants or locate their data, each with its aliases. */
-const GUARDED_FLAGS: readonly (readonly string[])[] = [
-  ['--isolation'],
-  ['--sandbox-class'],
-  ['--rules'],
-  ['--deny-calls', '--egress-deny'],
-  ['--local-calls', '--egress-local-only'],
-  ['--pod-cidr'],
-  ['--namespace', '-n'],
-  ['--store'],
-  ['--store-limit'],
-  ['--data-dir'],
-  ['--database-url'],
-  ['--encryption-keys-file'],
-]
-const GUARDED_VARIABLES = /^TENANTRY_(DATABASE|ENCRYPTION)_/
 
 /**
  * Returns the options to install and store. As in Helm, maps are merged and lists are replaced.
@@ -52,8 +36,7 @@ export function applyChange(
     )
   if (installed !== undefined && installed.version !== version)
     rejectKeptImage(kept, change.set, installed.version, version)
-  rejectOmitted('extraArgs', kept, change.set, listGuardedFlags)
-  rejectOmitted('extraEnv', kept, change.set, listGuardedVariables)
+  rejectOmissions(kept, change.set)
   const merged = Object.entries(change.set).map(([name, value]): [string, Json] => [
     name,
     mergeValue(kept[name], value, OPTIONS[name as OptionName].default),
@@ -91,32 +74,4 @@ function rejectKeptImage(kept: ChosenOptions, set: ChosenOptions, from: string, 
   throw new OptionError(
     `the stored ${pinned.join(' and ')} of the installation would keep the image of version ${from}; name the image of ${to} with --image, or add --unset ${pinned.join()} for the tag ${to}`,
   )
-}
-
-/** A new list is usually meant to add an item, so omitting a guarded one is no request to drop it. An empty list is. */
-function rejectOmitted(
-  name: OptionName,
-  kept: ChosenOptions,
-  set: ChosenOptions,
-  listGuarded: (items: readonly Json[]) => string[],
-): void {
-  const [before, after] = [kept[name], set[name]]
-  if (!Array.isArray(before) || !Array.isArray(after) || after.length === 0) return
-  const repeated = new Set(listGuarded(after))
-  const omitted = listGuarded(before).filter((item) => !repeated.has(item))
-  if (omitted.length > 0)
-    throw new OptionError(
-      `${name} replaces the whole stored list, and lacks its ${omitted.join(' and ')}; repeat what the list should keep, or add --unset ${name} to drop the rest`,
-    )
-}
-
-function listGuardedFlags(args: readonly Json[]): string[] {
-  const used = new Set(args.map((arg) => (arg as string).split('=')[0]))
-  return GUARDED_FLAGS.filter((names) => names.some((name) => used.has(name))).map(([name]) => name!)
-}
-
-function listGuardedVariables(variables: readonly Json[]): string[] {
-  return variables
-    .map((one) => (one as { readonly name?: string }).name ?? '')
-    .filter((name) => GUARDED_VARIABLES.test(name))
 }
