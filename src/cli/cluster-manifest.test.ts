@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readManifest } from './cluster-manifest.ts'
-import { readInstallOptions } from './installation.ts'
+import { readOptionChange, selectOptions } from './installation.ts'
 
 const read = (options, base?) => readManifest({ words: ['a'], options, rest: [] }, base).manifest
 
@@ -43,12 +43,13 @@ test('readManifest gives the values of --set the types of the schema', () => {
   })
 })
 
-test('readInstallOptions gives the values of --set the types of the options', () => {
-  const options = readInstallOptions({
+test('readOptionChange gives the values of --set the types of the options', () => {
+  const change = readOptionChange({
     words: [],
     options: { set: ['image.tag=20240101,replicas=1,nodeSelector.ssd=true'] },
     rest: [],
   })
+  const { options } = selectOptions(undefined, change)
   assert.deepEqual(
     [options.get('image.tag'), options.get('replicas'), options.get('nodeSelector').ssd],
     ['20240101', 1, 'true'],

@@ -8,7 +8,7 @@ import { parseKubeconfig } from '../client/kubeconfig.ts'
 import { readManifest } from './cluster-manifest.ts'
 import type { Input } from './command.ts'
 import type { CliError } from '../operations/errors.ts'
-import { readInstallOptions, readValuesFile } from './installation.ts'
+import { readOptionChange, readValuesFile } from './installation.ts'
 import { readPolicyFlags } from './flags/rules.ts'
 import { clearUnlessKubeconfig } from './user-file.ts'
 
@@ -87,7 +87,7 @@ test('readManifest rejects files of which it would drop a part', () => {
 
 test('an option of the wrong type gets advice that fits a file', async () => {
   assert.throws(
-    () => readInstallOptions(inputOf({ values: [save('image: {tag: 1234567}')] })),
+    () => readOptionChange(inputOf({ values: [save('image: {tag: 1234567}')] })),
     /image\.tag .* put it in quotes/,
   )
   await assert.rejects(

@@ -1,9 +1,10 @@
 /** Runs shell commands on a real pseudo-terminal, which `script` of util-linux provides. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { skipWithout } from './kubernetes.ts'
 
-export const skipWithoutTerminal =
-  spawnSync('script', ['--version']).stdout?.includes('util-linux') === true ? false : 'needs script of util-linux'
+const isInstalled = spawnSync('script', ['--version']).stdout?.includes('util-linux') === true
+export const skipWithoutTerminal = skipWithout(isInstalled ? 'script' : undefined, 'script', 'install util-linux')
 
 /** Types the answer once a question appears. The output is that of the terminal. */
 export async function runOnTerminal(line: string, answer: string, env = process.env) {
