@@ -87,6 +87,7 @@ If it differs from \`tenantry\`, a command that changes something exits with cod
 
 A namespace that you may not read makes nothing ambiguous. If only the context's namespace has the name, the command uses \`tenantry\` and warns.
 For \`delete --all\`, the namespace \`default\`, and that of a pod that runs the command, count only if they have a virtual cluster.
+\`restore FILE NAME\` is rejected only if the name selects the backup of the cluster in \`tenantry\`, and makes no copy.
 \`connect\` counts as a change, except for a plain \`--print\`. In \`delete shop/a b\`, the name \`b\` is looked up in \`tenantry\`, and is rejected if \`shop\` has it too.
 
 \`list -o name\` prints \`NAMESPACE/NAME\` wherever the bare name would not lead to the listed cluster. With \`-n\`, a name stays bare unless it

@@ -89,6 +89,19 @@ export async function resolveTarget(input: Input, request: TargetRequest): Promi
   }
 }
 
+/** Checks bare names that something else has resolved, such as a backup. @throws CliError for an ambiguous name */
+export async function checkResolvedNames(
+  host: OpenHost,
+  clusters: readonly Pick<TargetCluster, 'namespace' | 'name'>[],
+): Promise<void> {
+  if (clusters.length === 0) return
+  const choice = await chooseNamespace(host)
+  const names = clusters
+    .filter(({ namespace }) => namespace === choice.namespace)
+    .map(({ name }) => ({ namespace: undefined, name }))
+  await resolveNames(host, choice, names, { intent: 'change' })
+}
+
 type Found = Omit<TargetCluster, 'host'>
 
 function addNamespace(host: OpenHost, namespace: string): OpenHost {

@@ -127,6 +127,22 @@ test('every command that changes something rejects a name that both namespaces h
   assert.deepEqual(await listClusters(({ metadata }) => metadata.deletionTimestamp === undefined), CLUSTERS)
 })
 
+test('restore rejects a name that both namespaces have, unless it selects that of the context', async () => {
+  const [other, own] = [join(home, 'tenantry.backup'), join(home, 'dev.backup')]
+  await succeed(`backup web api -o ${other}`)
+  await succeed(`backup dev/web -o ${own}`)
+  useContext('dev')
+  await reject(`restore ${other} api web`, AMBIGUOUS)
+  for (const words of ['api', 'tenantry/web', 'web -n tenantry', 'web --as copy'])
+    await succeed(`restore ${other} ${words} --dry-run`)
+  await succeed(`restore ${own} web --dry-run`)
+})
+
+test('create suggests --upgrade for a name that exists, as after a typo that only the manager has found', async () => {
+  await reject('create web', /already exists.*add --upgrade/s, 1)
+  assert.doesNotMatch((await run('fork api web')).stderr, /--upgrade/)
+})
+
 test('a command accepts a qualified name, a name that one namespace has, and any name for reading', async () => {
   useContext('dev')
   for (const words of ['api', 'dev/web', 'tenantry/web', 'web -n tenantry']) await succeed(`delete ${words} --dry-run`)

@@ -1,3 +1,4 @@
+import { isReason } from '../../machinery/status.ts'
 import { markOwnFields } from '../../manager/api/effective-spec.ts'
 import { findUnappliedInit } from '../../manager/api/readiness.ts'
 import { waitUntilRunning } from '../../operations/readiness.ts'
@@ -6,7 +7,7 @@ import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
 import { hostOptions, outputOption, readSeconds, readString, type Command } from '../command.ts'
 import { printStored, runClientDryRun, runServerDryRun } from '../dry-run.ts'
 import { checkMayWait, checkWaiting } from '../../operations/dry-run/waiting.ts'
-import { exitCodes } from '../../operations/errors.ts'
+import { CliError, exitCodes } from '../../operations/errors.ts'
 import { printExpiryNotice } from '../../operations/expiry.ts'
 import { printAuditWarning } from '../../operations/audit-notes.ts'
 import { getEffectiveSpec } from '../../manager/api/effective-spec.ts'
@@ -192,7 +193,9 @@ export const command: Command = {
       if (isUpgrade) upgrade = await createOrUpgrade(host, object, options)
       else await createOnHost(host, recordKeys(object), timeout)
     } catch (error) {
-      throw explainRejection(error, host, object)
+      const failure = explainRejection(error, host, object)
+      if (isUpgrade || !isReason(error, 'AlreadyExists')) throw failure
+      throw new CliError(failure.message, failure.code, `${failure.hint!} To change its spec, add --upgrade.`)
     }
     const outcome = upgrade === undefined ? 'created' : upgrade.isChanged ? 'upgraded' : 'unchanged'
     const elapsed = (): string => `(${Math.round(performance.now() - started)} ms)`

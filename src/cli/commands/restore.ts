@@ -24,6 +24,7 @@ import { findCommonNamespace, parseClusterName } from '../cluster-names.ts'
 import { openHost } from '../host.ts'
 import { readNamespaceOption } from '../namespace.ts'
 import { formatTable, print, printMessage } from '../output.ts'
+import { checkResolvedNames } from '../target.ts'
 import { checkManagerLease } from '../../operations/manager-liveness.ts'
 
 const STDIN_NAMES = new Set(['-', '/dev/stdin', '/dev/fd/0'])
@@ -127,6 +128,12 @@ export const command: Command = {
       return exitCodes.ok
     }
     await using host = await openHost(input)
+    // A copy replaces nothing, and --namespace leaves no doubt.
+    if (as === undefined && namespace === undefined)
+      await checkResolvedNames(
+        host,
+        source.clusters.filter(({ name }) => names.includes(name)),
+      )
     const managerWarning = await checkManagerLease(host.client)
     if (managerWarning !== undefined) printMessage(managerWarning)
     if (input.options['dry-run'] === true) return printDryRun(await planAll(host, source, options), options)
