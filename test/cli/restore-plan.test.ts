@@ -14,7 +14,7 @@ import { saveBackup } from '../../src/operations/backup/save.ts'
 import { openSource } from '../../src/operations/backup/source.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, ManagedHost } from '../support/managers.ts'
-import { claimOf, storageClassOf, VolumeUser } from '../support/volumes.ts'
+import { claimOf, storageClassOf, toSavedCopy, VolumeUser } from '../support/volumes.ts'
 
 const { configmaps, virtualclusters, persistentvolumeclaims: claims } = resources
 const inDefault = { namespace: 'default' }
@@ -118,6 +118,28 @@ test('the plan and the result name the changed objects, the retained volumes and
     return true
   })
   await remove('db')
+})
+
+test('the plan and the result of a missing cluster name the host claims that are newer than its backup', async () => {
+  const tenant = await create('back')
+  const volumes = new VolumeUser(tenant, host.client)
+  await eventually('the class', () => tenant.get(resources.storageclasses, 'fast'))
+  await volumes.bind(claimOf('kept'))
+  const file = await save('back')
+  const { volume } = await volumes.bind(claimOf('newer'))
+  const copies = [await volumes.hostClaim('kept'), await volumes.hostClaim('newer')].map(toSavedCopy)
+  const { name, labels, annotations } = (await host.client.get(resources.namespaces, copies[0].metadata.namespace))
+    .metadata
+  await remove('back')
+  await host.client.create(resources.namespaces, { metadata: { name, labels, annotations } })
+  for (const copy of copies) await host.client.create(claims, copy, { namespace: name })
+
+  for (const text of [await dryRun(file), await restore(file)]) {
+    assert.match(text, new RegExp(`PersistentVolume ${volume} of the claim default/newer[^]*kubectl patch pv`))
+    assert.doesNotMatch(text, /default\/kept|earlier virtual cluster|Lost/)
+  }
+  await new VolumeUser(await connect('back'), host.client).reachesPhase(volume, 'Released')
+  await remove('back')
 })
 
 test('a dry run reads a sleeping cluster without waking it', async () => {

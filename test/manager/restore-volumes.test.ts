@@ -229,6 +229,53 @@ for (const placement of ['namespaces', 'single'] as const)
       assert.equal((await it.user.hostClaim('data')).metadata.uid, second.metadata.uid)
     })
 
+    test('a host claim whose name a successor has taken returns under another name, as the restore advises', async () => {
+      await using it = await start('taken')
+      const { client, user } = it
+      const first = await it.create(claims, claimOf('data'))
+      await user.bound('data')
+      await it.backUp()
+      await client.delete(claims, 'data', at)
+      await waitForDeletion(claims, first)
+      const second = await it.create(claims, claimOf('data'))
+      await user.bound('data')
+      const { restored } = await it.restore()
+      const newer = await waitForRetention(claims, second)
+      const where = { namespace: first.metadata.namespace }
+      await assert.rejects(host.client.create(claims, toSavedCopy(first), where), /already exists/)
+
+      const advised = /annotation (\S+)=NAME/.exec(restored.bindingAdvice.join('\n'))
+      assert.ok(advised, 'the advice names no way back for the earlier claim')
+      async function putBack(original, name, resource = claims) {
+        const copy = toSavedCopy(original)
+        copy.metadata.name = name
+        await host.client.create(resource, copy, where)
+        const body = { metadata: { annotations: { [advised[1]]: name } } }
+        return host.client.patch(resource, name, { type: 'merge', body }, where)
+      }
+      await client.create(pods, podWithClaim('data', 'data'), at)
+      const copy = await putBack(first, 'earlier')
+      assert.equal(await user.mountedVolume('data'), (await reread(claims, copy)).spec.volumeName)
+      await user.reachesPhase(newer, 'Released')
+
+      // A claim that exists keeps its host claim, and the copy becomes a volume of its own.
+      const live = await it.create(claims, claimOf('live'))
+      const { hostVolume } = await user.bound('live')
+      const restoredVolume = await waitForRetention(claims, await putBack(live, 'a-copy'))
+      await user.reachesPhase(restoredVolume, 'Released')
+      assert.equal((await user.bound('live')).hostVolume, hostVolume)
+      const pending = await it.create(claims, claimOf('pending', LATE))
+      await user.reachesPhase(await waitForRetention(claims, await putBack(pending, 'b-copy')), 'Released')
+      const snapshot = await it.create(volumeSnapshots, snapshotOf('daily', { persistentVolumeClaimName: 'live' }))
+      const snapshotCopy = await putBack(snapshot, 'c-copy', volumeSnapshots)
+      await client.get(volumeSnapshotContents, await waitForRetention(volumeSnapshots, snapshotCopy))
+
+      await client.delete(pods, 'data', at)
+      await client.delete(claims, 'data', at)
+      await waitForDeletion(claims, copy)
+      assert.equal((await reread(claims, second)).metadata.uid, second.metadata.uid)
+    })
+
     test('a Lost claim names the recovery, and becomes Bound when its host claim returns, bound or not', async () => {
       await using it = await start('lost')
       const { client, user } = it

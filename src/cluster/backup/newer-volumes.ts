@@ -1,4 +1,5 @@
 /** Names the volumes and snapshots that lose their claim or VolumeSnapshot in a restore, and says how to use them again. Pure. */
+import { formatDocsLink } from '../../build/links.ts'
 import { isMirroredFromHost } from '../../apiserver/cluster-quota/contract.ts'
 import { RETAINABLE, type Retainable } from '../../apiserver/cluster-quota/retained.ts'
 import { prefixOf } from '../../apiserver/registry/key.ts'
@@ -14,6 +15,8 @@ export interface NewerVolume {
   readonly isReplaced: boolean
   /** Whether the owner is not bound yet. The volume or content then appears only if the host has an object for it. */
   readonly isPending: boolean
+  /** Set if the owner is a `Lost` claim, whose data the host lacks. */
+  readonly isLost?: true
   readonly outcome: 'retained' | 'deleted'
 }
 
@@ -53,6 +56,7 @@ export function listNewerVolumes(
           owner: { namespace, name: ownerName },
           isReplaced: successor !== undefined,
           isPending: volume === undefined,
+          ...(owner['status']?.phase === 'Lost' && { isLost: true as const }),
           outcome: deleteNewerVolumes && !hasRetainPolicy ? 'deleted' : 'retained',
         },
       ]
@@ -83,7 +87,7 @@ function findBoundName(
 
 /** Returns the lines that say how to use or delete the retained ones among `volumes`, or none if there are none. */
 export function formatBindingAdvice(volumes: readonly NewerVolume[]): string[] {
-  const retained = volumes.filter(({ outcome }) => outcome === 'retained')
+  const retained = volumes.filter(({ outcome, isLost }) => outcome === 'retained' && !isLost)
   const has = (wanted: NewerVolume['kind']): boolean => retained.some(({ kind }) => kind === wanted)
   const lines: string[] = []
   if (has('PersistentVolume'))
@@ -97,8 +101,13 @@ export function formatBindingAdvice(volumes: readonly NewerVolume[]): string[] {
       `  kubectl patch volumesnapshotcontent CONTENT --type merge -p '{"spec":{"volumeSnapshotRef":{"namespace":"NAMESPACE","name":"SNAPSHOT","uid":null}}}'`,
     )
   if (retained.some(({ isReplaced }) => isReplaced))
-    lines.push('Where the backup has brought back an earlier claim or snapshot of the same name, choose another name.')
+    lines.push(
+      'Where the backup has brought back an earlier claim or snapshot of the same name, choose another name.',
+      `If the host's backup tool then reports that the earlier one exists, do not delete that host object, which has the newer data. Restore it under another NAME with the annotation tenantry.dev/host-name=NAME; see ${formatDocsLink('operations/backup-and-restore.md#restore-a-host-claim-whose-name-is-taken')}`,
+    )
   if (lines.length > 0)
-    lines.push('Retained data counts against the quota until its PersistentVolume or VolumeSnapshotContent is deleted.')
+    lines.push(
+      'Retained data counts against the quota until its PersistentVolume or VolumeSnapshotContent is deleted. The policy stays Retain, also after a restore of a later backup.',
+    )
   return lines
 }

@@ -99,6 +99,8 @@ test('listNewerVolumes names the volumes that lose their claim, and their outcom
   assert.deepEqual(list([], bound), [usual])
   assert.deepEqual(list([claim('0')], bound), [{ ...usual, isReplaced: true }])
   assert.deepEqual(list([], [claim('1', {}, {})]), [{ ...usual, isPending: true }])
+  const lost = [bound[0][0], { ...bound[0][1], status: { phase: 'Lost' } }]
+  assert.deepEqual(list([], [lost, volume('1')]), [{ ...usual, isLost: true }])
   assert.deepEqual(list([], bound, { deleteNewerVolumes: true }), [{ ...usual, outcome: 'deleted' }])
   assert.deepEqual(list([], [claim('1'), volume('1', 'Retain')], { deleteNewerVolumes: true }), [usual])
   assert.deepEqual(list([claim('0'), volume('0')], bound), [], 'the volume returns to its earlier claim')

@@ -4,14 +4,16 @@ import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { resources } from '../../client/resources.ts'
 import { isMirroredFromHost } from '../../apiserver/cluster-quota/contract.ts'
 import { readBackup } from '../../cluster/backup/file.ts'
+import type { NewerVolume } from '../../cluster/backup/newer-volumes.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { readKubeconfigSecret } from '../../manager/api/admin-kubeconfigs.ts'
 import { readIncident } from '../../manager/api/lifecycle.ts'
 import { isQuarantined } from '../../manager/api/quarantine.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { labels } from '../../syncer/identity.ts'
+import { identityOf, labels } from '../../syncer/identity.ts'
 import { isBound } from '../../syncer/resources/storage/claim.ts'
-import { getVolumeName } from '../../syncer/resources/storage/host-storage.ts'
+import { getVolumeName, isRetained, STORAGE_KINDS } from '../../syncer/resources/storage/host-storage.ts'
+import { volumeSnapshots } from '../../syncer/resources/storage/snapshot-api.ts'
 import { toCliError } from '../errors.ts'
 import { checkManagerLease, findLeaseExpiry } from '../manager-liveness.ts'
 import type { Host } from '../virtual-clusters.ts'
@@ -101,4 +103,31 @@ export async function countLostClaims(
   if (names === undefined) return undefined
   const present = new Set(names)
   return needed.filter((name) => !present.has(name)).length
+}
+
+/** Lists the host claims and host snapshots of a state that its backup lacks, as far as the user may list them. */
+export async function listNewerOnHost({ client }: Host, stateId: string, saved: Contents): Promise<NewerVolume[]> {
+  const objects = [...saved.storage.values()]
+  const uids = new Set(objects.map(({ metadata }) => metadata.uid))
+  const paths = new Set(objects.map(({ kind, metadata }) => `${kind}/${metadata.namespace ?? ''}/${metadata.name}`))
+  const found = new Map<string, NewerVolume>()
+  for (const ownerKind of STORAGE_KINDS) {
+    const [resource, kind] =
+      ownerKind === 'VolumeSnapshot'
+        ? ([volumeSnapshots, 'VolumeSnapshotContent'] as const)
+        : ([resources.persistentvolumeclaims, 'PersistentVolume'] as const)
+    const onHost = await client
+      .list(resource, { labelSelector: `${labels.cluster}=${stateId}` })
+      .catch(ignoreReasons('Forbidden', 'BadRequest', 'NotFound'))
+    for (const object of onHost?.items ?? []) {
+      const identity = identityOf(object)
+      const name = getVolumeName(ownerKind, object)
+      if (identity === undefined || object.metadata.deletionTimestamp !== undefined) continue
+      if (uids.has(identity.uid) || paths.has(`${kind}//${name}`)) continue
+      const owner = { namespace: identity.namespace, name: isRetained(object) ? name : identity.name }
+      const isReplaced = paths.has(`${ownerKind}/${owner.namespace}/${owner.name}`)
+      found.set(name, { kind, name, owner, isReplaced, isPending: false, outcome: 'retained' })
+    }
+  }
+  return [...found.values()]
 }

@@ -22,9 +22,10 @@ export function describePlan(plan: RestorePlan, settings: RestoreSettings): stri
   if (typeof changes === 'string')
     lines.push(`replaces all objects with the ${objects} of the backup`, describeUnknownVolumes(changes, settings))
   if (typeof changes === 'object') {
-    lines.push(...describeChanges(changes), ...newerVolumes.map((one) => `${VERBS[one.outcome]} ${formatVolume(one)}`))
+    lines.push(...describeChanges(changes))
     if (newerVolumes.length === 0) lines.push('no volume or snapshot is newer than the backup')
   }
+  lines.push(...newerVolumes.map((one) => `${VERBS[one.outcome]} ${formatVolume(one)}`))
   const warnings = [describeLostClaims(plan, settings), describeKeys(plan)].filter((line) => line !== undefined)
   return [...lines, ...formatBindingAdvice(newerVolumes), ...warnings, ...plan.notes]
 }
@@ -61,9 +62,13 @@ export function describeKeys({ revivedKeys, name }: RestorePlan): string | undef
 
 const VERBS = { retained: 'retains', deleted: 'deletes the data of' } as const
 
-function formatVolume({ kind, name, owner, isReplaced, isPending }: NewerVolume): string {
+function formatVolume({ kind, name, owner, isReplaced, isPending, isLost }: NewerVolume): string {
   const noun = kind === 'PersistentVolume' ? 'claim' : 'snapshot'
-  const remarks = [isReplaced && `the backup has an earlier ${noun} of that name`, isPending && 'not bound yet']
+  const remarks = [
+    isReplaced && `the backup has another ${noun} of that name`,
+    isPending && 'not bound yet',
+    isLost && 'Lost: the host lacks its data',
+  ]
   const remark = remarks.filter(Boolean).join('; ')
   return `${kind} ${name} of the ${noun} ${owner.namespace}/${owner.name}${remark && ` (${remark})`}`
 }

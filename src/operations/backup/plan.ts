@@ -5,7 +5,13 @@ import { STATE_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual
 import type { Host } from '../virtual-clusters.ts'
 import { createTicket, scopeHints } from './client.ts'
 import { compareContents, type Changes, type Contents } from './contents.ts'
-import { countLostClaims, readCurrentData, readPublishedKeys, type CurrentData } from './current-data.ts'
+import {
+  countLostClaims,
+  listNewerOnHost,
+  readCurrentData,
+  readPublishedKeys,
+  type CurrentData,
+} from './current-data.ts'
 import { findRevivedKeys } from './keys.ts'
 import { createEarlierManagerError, resolveTarget, type RestoreSettings, type SelectedBackup } from './restore.ts'
 import { checkTarget } from './target.ts'
@@ -69,10 +75,13 @@ export async function planRestore(
   const { annotations, uid } = replaced?.metadata ?? {}
   const stateId = annotations?.[STATE_ANNOTATION] ?? uid ?? backup.head.state.id
   const hasNewVolumes = action === 'copy' || settings.newVolumes === true
+  // With the flag, the outcome depends on whether the manager has kept data of the state, which only the restore finds out.
+  const onHost =
+    action === 'create' && settings.deleteNewerVolumes !== true ? await listNewerOnHost(host, stateId, saved) : []
   return {
     ...checked,
     changes: typeof found === 'object' ? compareContents(found.contents, saved) : found,
-    newerVolumes: current === undefined ? [] : listNewerVolumes(current.contents.storage, saved.storage, settings),
+    newerVolumes: current === undefined ? onHost : listNewerVolumes(current.contents.storage, saved.storage, settings),
     lostClaims: hasNewVolumes ? 0 : await countLostClaims(host, stateId, saved, current?.contents),
     revivedKeys: replaced && (await compareKeys(host, replaced, current, backup)),
   }

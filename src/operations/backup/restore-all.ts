@@ -130,7 +130,7 @@ export async function applyPlan(
   if (warning !== undefined) host.notify(warning)
   let result = plan
   const onAdopted = (): void => {
-    result = { ...plan, changes: 'they belong to an earlier virtual cluster of this name' }
+    result = { ...plan, newerVolumes: [], changes: 'they belong to an earlier virtual cluster of this name' }
   }
   const object = await restoreBackup(host, plan.backup, { ...settings, onAdopted })
   for (const line of describeResult(result, settings)) host.notify(line)

@@ -17,7 +17,7 @@ import { annotations, identityOf, buildIdentityMetadata } from '../../identity.t
 import type { Queues } from '../../work/queues.ts'
 import { BlockedError, delayed, REPLACING, type Blocker } from '../../work/blocker.ts'
 import type { Session } from '../../tenant/session.ts'
-import { getVolumeName, isRetained, STORAGE_KINDS } from '../../resources/storage/host-storage.ts'
+import { getConfirmedName, getVolumeName, isRetained, STORAGE_KINDS } from '../../resources/storage/host-storage.ts'
 import { isBinding, isReservedFor, matchRetained, type Binding } from '../../resources/storage/matching.ts'
 import { getBoundVolumeName, getRequestedVolumeName, type ClaimOrSnapshot } from '../../resources/storage/objects.ts'
 import { describeLoss } from '../../resources/storage/loss.ts'
@@ -211,7 +211,8 @@ export class Retention {
       queues.addVolume(session, getVolumeName(kind, event.object))
     if (event.type === 'delete') marks.forget(session, event.object)
     const previous = event.type === 'update' ? identityOf(event.old) : undefined
-    if (previous?.name === identity!.name) return
+    const isConfirmed = event.type === 'update' && getConfirmedName(event.old) !== getConfirmedName(event.object)
+    if (previous?.name === identity!.name && !isConfirmed) return
     // The host name of this claim or snapshot has changed, for the previous identity and for the new one.
     for (const { namespace, name } of previous === undefined ? [identity!] : [previous, identity!]) {
       if (previous !== undefined) queues.addObject('down', session, kind, namespace, name)

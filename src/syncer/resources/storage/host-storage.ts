@@ -34,6 +34,10 @@ export const formatVolumeName = (kind: StorageKind, uid: string | undefined): st
 export const getVolumeName = (kind: StorageKind, { metadata }: KubeObject): string =>
   metadata.annotations?.[VOLUME_ANNOTATION] ?? formatVolumeName(kind, metadata.annotations?.[annotations.uid])
 
+/** The name under which a host object counts, if that is not the usual one. An administrator may set it on a renamed copy. */
+export const getConfirmedName = ({ metadata }: KubeObject): string | undefined =>
+  metadata.annotations?.[HOST_NAME_ANNOTATION]
+
 /** The annotations that mark the host object `hostName` as retained for a volume. */
 export const createRetainedAnnotations = (volumeName: string, hostName: string): Record<string, string> => ({
   [annotations.name]: `${RETAINED_PREFIX}${volumeName}`,
@@ -110,7 +114,7 @@ function isGenuine(tenant: Tenant, host: KubeObject): boolean {
   const hostName = host.metadata.name
   return (
     host.metadata.namespace === placement.namespace(namespace) &&
-    (hostName === host.metadata.annotations![HOST_NAME_ANNOTATION] ||
+    (hostName === getConfirmedName(host) ||
       hostName === placement.sealedName(namespace, name) ||
       hostName === placement.name(namespace, name) ||
       hostName === createFallbackName(tenant, namespace, name, uid))
