@@ -75,8 +75,10 @@ for (const [title, spec, skip] of [
       const where = { namespace: original.metadata.namespace }
       await host.client.delete(claims, original.metadata.name, where)
       assert.match(await eventually('the condition', readLostClaims), /^1 claim is Lost; .*#recover-from-the-loss/)
+      assert.match(manager.runtime.registry.render(), /^tenantry_syncer_lost_claims 1$/m)
       await host.client.create(claims, toSavedCopy(original), where)
       assert.equal((await user.bound('unsaved')).volume, unsaved.volume)
       await eventually('the condition is removed', async () => (await readLostClaims()) === undefined)
+      assert.match(manager.runtime.registry.render(), /^tenantry_syncer_lost_claims 0$/m)
     },
   )
