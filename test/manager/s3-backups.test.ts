@@ -12,6 +12,7 @@ import { testBackupDirectory } from '../../src/manager/backup/storage/contract.s
 import { formatFileName } from '../../src/manager/backup/storage/file-names.ts'
 import { S3Directory } from '../../src/manager/backup/storage/s3.ts'
 import { waitForBackup } from '../support/backups.ts'
+import { eventually } from '../support/eventually.ts'
 import { at, ManagedHost } from '../support/managers.ts'
 import { BUCKET, S3_CREDENTIALS, skipWithoutSeaweedfs, startSeaweedfs } from '../support/seaweedfs.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
@@ -62,10 +63,17 @@ describe('backups in SeaweedFS', { skip: skipWithoutSeaweedfs() }, () => {
     await waitForBackup(host.client, 'a', { reason: 'Failed', message: /status 403 SignatureDoesNotMatch/ })
 
     await (await connect(host)).create(configmaps, { metadata: { name: 'precious' } }, inDefault)
+    await host.client.patch(secrets, 's3', { type: 'merge', body: { stringData: KEYS } }, inDefault)
+    const first = (await waitForBackup(host.client, 'a')).backup.location
+    // Only the first backup records the retention, and a change of the storage starts the second.
     const old = formatFileName(0, uid, false)
     for (const key of [`a/${old}`, 'a/notes.txt', `ab/${old}`]) await s3.send('PUT', `prod/tenantry/${key}`, 'x')
-    await host.client.patch(secrets, 's3', { type: 'merge', body: { stringData: KEYS } }, inDefault)
-    const { location } = (await waitForBackup(host.client, 'a')).backup
+    const body = { spec: { defaults: { backup: { storage: { region: 'us-east-1' } } } } }
+    await host.client.patch(resources.virtualclusterclasses, 'saved', { type: 'merge', body })
+    const location = await eventually('the second backup is stored', async () => {
+      const { backup } = await waitForBackup(host.client, 'a')
+      return backup.location !== first && backup.location
+    })
     const directory = openDirectory('prod/tenantry/a')
     assert.deepEqual(
       (await directory.list()).map((name) => directory.locate(name)),
@@ -80,6 +88,9 @@ describe('backups in SeaweedFS', { skip: skipWithoutSeaweedfs() }, () => {
     assert.match((await restore(location, {})).stderr, /needs credentials/)
     assert.match((await restore('s3://backups/prod/tenantry/none/')).stderr, /there is no scheduled backup in/)
     assert.match((await restore('s3://backups/prod/tenantry/a/ --at 1h')).stderr, /there is no backup from/)
+    const all = await restore('s3://backups/prod')
+    assert.equal(all.code, 1)
+    assert.match(all.stderr, /restored 1, skipped 0, failed 1 of 2 virtual clusters/)
     for (const words of [
       's3://backups/prod/tenantry/a',
       `s3://backups/prod/tenantry/a/ --at ${new Date().toISOString()}`,
