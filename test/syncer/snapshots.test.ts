@@ -177,7 +177,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         const known = (await one(volumeSnapshots, 'monday'))!
         return known['status'].readyToUse === false && known
       })
-      assert.match(now['status'].error.message as string, /no longer exists on the host/)
+      assert.match(now['status'].error.message as string, /the host lacks the data of this snapshot/)
       assert.equal(await find(volumeSnapshots, 'monday'), undefined)
     })
 
