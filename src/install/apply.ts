@@ -164,7 +164,7 @@ function rejectForeign(object: KubeObject, namespace: string, shares: boolean): 
     const release = annotations['meta.helm.sh/release-name'] ?? ''
     throw new ForeignObjectError(
       `${title} belongs to the Helm release ${release}`,
-      `Upgrade it with "helm upgrade ${release} CHART --reset-then-reuse-values", which keeps its values.`,
+      `Upgrade it with "helm upgrade ${release} CHART --reset-then-reuse-values", which keeps its values. If the release was uninstalled, run "helm install ${release} CHART" with its earlier values.`,
     )
   }
   if (by === 'clusterctl')
