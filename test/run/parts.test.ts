@@ -11,7 +11,7 @@ const skip = process.platform !== 'linux' && 'the scripts in .ci run on Linux'
 function runParts(folder, definitions, ...names) {
   const cwd = join(folder, 'tree')
   mkdirSync(cwd, { recursive: true })
-  const script = `set -euo pipefail; git init -q; touch source; source "${PARTS}"; TENANTRY_SEED=7
+  const script = `set -euo pipefail; git init -q; touch source; source "${PARTS}"; TENANTRY_SEED=7; unset TENANTRY_RECORD
     ${definitions}; select_parts "$@"; resume_parts ../results; report`
   const { status, stdout } = spawnSync('bash', ['-c', script, 'full', ...names], { cwd, encoding: 'utf8' })
   return { status, stdout, ran: [...stdout.matchAll(/^== (\w+)/gm)].map((match) => match[1]) }
