@@ -18,7 +18,7 @@ export const COMMON_EXAMPLES: Examples = {
     ['restore', 'a'],
     ['resume', 'a'],
   ],
-  'volumes outlast lost data, unless the restore is told to delete them': [
+  'volumes outlast lost data, unless the restore has --delete-newer-volumes': [
     ['create', 'a'],
     ['backUp', 'a'],
     ['addClaim', 'a'],

@@ -172,18 +172,18 @@ test('a paused cluster keeps its API server if the class has withdrawn a move', 
 })
 
 test('a stopped cluster does not start with a value that it has never run with and that its class has withdrawn', async () => {
-  await start('sleeper', {}, { sleep: { afterIdle: '1s' } })
-  await host.phase('sleeper', 'Sleeping')
-  await setDefaults('sleeper', { isolation: { podSecurity: 'privileged' } })
-  await expectGeneration('sleeper', 2)
-  await setDefaults('sleeper', { isolation: { quota: { pots: 1 } } })
-  await edit('sleeper', { sleep: null })
-  await expect('sleeper', (status, get) => {
+  await start('dormant', {}, { sleep: { afterIdle: '1s' } })
+  await host.phase('dormant', 'Sleeping')
+  await setDefaults('dormant', { isolation: { podSecurity: 'privileged' } })
+  await expectGeneration('dormant', 2)
+  await setDefaults('dormant', { isolation: { quota: { pots: 1 } } })
+  await edit('dormant', { sleep: null })
+  await expect('dormant', (status, get) => {
     assert.match(get('Ready').message, /is invalid.*The API server is stopped/)
     assert.equal(status.isolation.podSecurity, 'baseline')
   })
-  await setDefaults('sleeper', { isolation: { podSecurity: 'restricted' } })
-  await expect('sleeper', (status) =>
+  await setDefaults('dormant', { isolation: { podSecurity: 'restricted' } })
+  await expect('dormant', (status) =>
     assert.deepEqual(
       [status.phase, status.isolation.podSecurity, status.class.unserved],
       ['Running', 'restricted', undefined],
