@@ -116,6 +116,11 @@ export function exceedsSize(value: unknown, limitBytes: number, weights: Weights
   return subtractSize(value, limitBytes, weights, 0, false) < 0 && subtractSize(value, limitBytes, weights, 0, true) < 0
 }
 
+/** Returns the decoded size of a value, or a number above the limit, at which the walk stops. */
+export function measureSize(value: unknown, limitBytes: number): number {
+  return limitBytes - subtractSize(value, limitBytes, DECODED, 0, true)
+}
+
 const weighString = (text: string, isExact: boolean): number =>
   isExact ? measureString(text) : text.length * MAX_CHARACTER_BYTES
 
