@@ -13,6 +13,8 @@ export interface EventText {
   /** One CamelCase word. */
   readonly reason: string
   readonly message: string
+  /** What was attempted, for programs that must tell events of one reason apart. */
+  readonly action?: string | undefined
 }
 
 export interface EventRecorder {
@@ -239,7 +241,7 @@ class Recorder implements EventRecorder {
   #buildEvent(
     object: KubeObject,
     eventName: string,
-    { type, reason, message }: EventText,
+    { type, reason, message, action }: EventText,
     count: number,
     now: number,
   ): KubeObject {
@@ -262,6 +264,7 @@ class Recorder implements EventRecorder {
       type,
       reason,
       message,
+      ...(action !== undefined && { action }),
       source: { component },
       reportingComponent: component,
       reportingInstance: '',

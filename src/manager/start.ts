@@ -228,8 +228,8 @@ function createEventSink({ host, options: { clock, log } }: ManagerParts): Recon
       }),
     onError: (error) => log.debug('cannot record an event', { error: String(error) }),
   })
-  return (object, type, reason, message) =>
-    void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message }))
+  return (object, type, reason, message, action) =>
+    void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message, action }))
 }
 
 function createReconciler(

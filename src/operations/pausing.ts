@@ -1,5 +1,6 @@
 /** Pauses or resumes virtual clusters and waits for the result. */
 import { resources } from '../client/resources.ts'
+import { parseHasTerminatingPods } from '../manager/api/earlier-messages.ts'
 import { isAsleep, isServingPreviousSpec, readStop } from '../manager/api/lifecycle.ts'
 import { isSyncStopped } from '../manager/api/quarantine.ts'
 import { WAKE_ANNOTATION } from '../manager/api/sleep.ts'
@@ -65,8 +66,10 @@ export async function setOnePaused(host: Host, change: Change): Promise<void> {
     host.notify(
       `warning: ${subject} is quarantined, so its pods do not start until the host administrator lifts the quarantine`,
     )
-  for (const { type, reason, message } of result.status?.conditions ?? []) {
-    const hasCaveat = paused && type === 'Ready' && (reason !== 'Paused' || message.includes('still terminating'))
+  const { lifecycle, conditions = [] } = result.status ?? {}
+  const hasTerminatingPods = lifecycle?.hasTerminatingPods ?? parseHasTerminatingPods(conditions)
+  for (const { type, reason, message } of conditions) {
+    const hasCaveat = paused && type === 'Ready' && (reason !== 'Paused' || hasTerminatingPods)
     if (hasCaveat || type === 'SpecValid') host.notify(`warning: ${subject}: ${message}`)
   }
 }

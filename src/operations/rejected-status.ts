@@ -4,7 +4,8 @@ import { resources } from '../client/resources.ts'
 import type { ManagedFieldsEntry } from '../machinery/apply/managed.ts'
 import type { ObjectMeta } from '../machinery/object.ts'
 import type { Event } from '../machinery/types/generated/kinds.ts'
-import { REJECTED_STATUS_PREFIX } from '../manager/api/reasons.ts'
+import { parseIsStatusRejection } from '../manager/api/earlier-messages.ts'
+import { REJECTED_STATUS_ACTION } from '../manager/api/reasons.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 
 /** An unreachable host delays the result of a command by no more than this. */
@@ -17,10 +18,11 @@ export async function findStatusRejection(host: Client, { metadata }: VirtualClu
   const { items } = await host.list<Event>(resources.events, query).catch(() => ({ items: [] }))
   const storedAt = getWriteTime(metadata, 'status')
   // The manager repeats a lasting rejection, so one in the second of the last write is reported again later.
-  return items.findLast(
-    (event) => event.message?.includes(REJECTED_STATUS_PREFIX) === true && getWriteTime(event.metadata) > storedAt,
-  )?.message
+  return items.findLast((event) => isRejection(event) && getWriteTime(event.metadata) > storedAt)?.message
 }
+
+const isRejection = ({ action, message }: Event): boolean =>
+  action === REJECTED_STATUS_ACTION || parseIsStatusRejection(message)
 
 /** Returns milliseconds since the epoch by the host's clock, from which the manager's may differ, or 0 without a write. */
 function getWriteTime({ managedFields = [] }: ObjectMeta, subresource?: string): number {

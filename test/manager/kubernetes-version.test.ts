@@ -64,7 +64,9 @@ suite('spec.kubernetes', () => {
   test('a downgrade needs a decision, and only a new cluster waits for a download that fails', async () => {
     const kubernetes = { version: 'v1.36' }
     await patch('red', { spec: { kubernetes } })
-    assert.match((await waitForCondition('red', 'SpecValid', 'PreviousInForce')).message, /accept-version=v1\.36/)
+    const { message, awaitedVersion, invalidFields } = await waitForCondition('red', 'SpecValid', 'PreviousInForce')
+    assert.match(message, /accept-version=v1\.36/)
+    assert.deepEqual([awaitedVersion, invalidFields], ['v1.36', ['kubernetes']])
     await assertServes('red')
     const reasons = new Set()
     const informer = host.client.informer(resources.virtualclusters)
@@ -82,6 +84,7 @@ suite('spec.kubernetes', () => {
     await waitForCondition('red', 'VersionApplied', 'VersionUnavailable')
     assert.match(await upgrade, /the download of Kubernetes v1\.36\.\d+ failed/)
     assert.ok(reasons.has('Moving'))
+    assert.equal((await host.get('red')).status.awaitedVersion, undefined)
     stop()
     await host.phase('minimum', 'Running')
     for (const name of ['red', 'minimum']) await assertServes(name)
@@ -98,7 +101,8 @@ suite('spec.kubernetes', () => {
 
   test('a fork into an older version needs the same decision', async () => {
     await host.create('copy', { spec: { from: { name: 'red' }, kubernetes: { version: 'v1.36' } } })
-    const { message, fork } = await waitForCondition('copy', 'Ready', 'Invalid')
+    const { message, fork, awaitedVersion } = await waitForCondition('copy', 'Ready', 'Invalid')
+    assert.equal(awaitedVersion, 'v1.36')
     assert.deepEqual([/is a downgrade.* fork with --accept-version v1\.36/.test(message), fork], [true, undefined])
   })
 

@@ -150,6 +150,7 @@ test('pods that do not terminate block neither a sleep, a backup nor a wake, and
   await setFinalizers(['example.com/hold'])
   await fallAsleep('stuck')
   assert.match((await readCondition(host, 'stuck', 'Ready')).message, /asleep.*still terminating/)
+  assert.equal((await host.get('stuck')).status.lifecycle.hasTerminatingPods, true)
   const asleepAt = clock.now()
   clock.jump(3_600_000)
   await eventually(
@@ -342,6 +343,7 @@ test('a status that the host rejects is reported as an event', async () => {
     await eventually(`${name} has an event`, async () => {
       const { items } = await host.client.list(resources.events, at)
       const event = items.find(({ involvedObject, reason }) => involvedObject.name === name && reason === 'Failed')
+      assert.equal(event.action, 'UpdateStatus')
       assert.match(event.message, /^the status is outdated, because the host rejects it: .*no status for mute/)
       return true
     })

@@ -1099,6 +1099,9 @@ spec:
                         generation:
                           type: integer
                           description: The generation of the spec when it began.
+                    hasTerminatingPods:
+                      type: boolean
+                      description: Whether host pods of a paused or sleeping virtual cluster have outlasted their grace period.
                     incident:
                       type: string
                       enum:
@@ -1161,6 +1164,14 @@ spec:
                       inForce:
                         x-kubernetes-preserve-unknown-fields: true
                         description: Its value. Absent if the field is in force as if the spec left it out.
+                invalidFields:
+                  type: array
+                  items:
+                    type: string
+                  description: 'While the last valid spec stays in force: the fields that take part in the problem that SpecValid reports.'
+                awaitedVersion:
+                  type: string
+                  description: The value of the annotation tenantry.dev/accept-version for which a rejected or held-back move waits.
                 isolation:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true

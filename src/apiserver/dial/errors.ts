@@ -66,12 +66,15 @@ const ALERTS: Readonly<Record<string, string>> = {
   '120': 'no application protocol',
 }
 
+/** The handshake has completed, and the peer's certificate is not valid for the name. */
+export class CertificateError extends Error {}
+
 /**
  * Explains why a peer's certificate was rejected. `code` is Node's error code, and `now` is in milliseconds since the
  * epoch. Go checks the validity period and the name before the CA.
  */
 export function certificateFailure(code: string, socket: TLSSocket, serverName: string, now: number): Error {
-  return new Error(`tls: failed to verify certificate: x509: ${certificate(code, socket, serverName, now)}`)
+  return new CertificateError(`tls: failed to verify certificate: x509: ${certificate(code, socket, serverName, now)}`)
 }
 
 function certificate(code: string, socket: TLSSocket, serverName: string, now: number): string {

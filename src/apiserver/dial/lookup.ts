@@ -7,9 +7,15 @@ import { readFile } from 'node:fs/promises'
 
 /**
  * Resolves a name to addresses, best first. `allowsDns` allows querying name servers in addition to the hosts file.
- * @throws Error with Go's message: `lookup x: no such host`
+ * @throws NoSuchHostError, or another error with Go's message
  */
 export type Lookup = (name: string, allowsDns: boolean) => Promise<readonly string[]>
+
+export class NoSuchHostError extends Error {
+  constructor(name: string) {
+    super(`lookup ${name}: no such host`)
+  }
+}
 
 export interface LookupOptions {
   /** @default '/etc/hosts' */
@@ -51,13 +57,13 @@ export function createLookup(options: LookupOptions = {}): Lookup {
       result.status === 'rejected' ? [result.reason as { code?: string }] : [],
     )
     const none = failed?.code === 'ENOTFOUND' || failed?.code === 'ENODATA' || failed?.code === 'EBADNAME'
-    throw new Error(`lookup ${name}: ${none ? 'no such host' : 'i/o timeout'}`)
+    throw none ? new NoSuchHostError(name) : new Error(`lookup ${name}: i/o timeout`)
   }
   return async (hostname, allowsDns) => {
     const name = hostname.toLowerCase().replace(/\.$/, '')
     if (!allowsDns) {
       const own = await here(name)
-      if (own === undefined) throw new Error(`lookup ${name}: no such host`)
+      if (own === undefined) throw new NoSuchHostError(name)
       return own
     }
     const now = clock()

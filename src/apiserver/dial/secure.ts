@@ -86,8 +86,11 @@ function toDialError(error: unknown, { address, localOnly }: Target, port: numbe
   return isNotLocal ? egressDenied(address, port) : connectFailure(error, joinHostPort(address, port))
 }
 
+/** The egress policy forbids the address. */
+export class EgressDeniedError extends Error {}
+
 export const egressDenied = (host: string, port: number): Error =>
-  new Error(`dial tcp ${joinHostPort(host, port)}: this cluster may not connect to this address`)
+  new EgressDeniedError(`dial tcp ${joinHostPort(host, port)}: this cluster may not connect to this address`)
 
 /** Returns the addresses of a host that the policy allows. @throws Error if there is none */
 export async function resolveTargets(

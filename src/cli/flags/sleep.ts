@@ -1,5 +1,5 @@
 /** The options of `tenantry create` that set `spec.sleep`. */
-import { InvalidSpecError } from '../../manager/api/errors.ts'
+import { InvalidFieldError } from '../../manager/api/errors.ts'
 import type { SleepSpec } from '../../manager/api/sleep.ts'
 import { validateSleep } from '../../manager/lifecycle/sleep-timing.ts'
 import { readString, readStrings, type Input } from '../command.ts'
@@ -27,9 +27,9 @@ export function readSleepFlags(input: Input, given: unknown): { readonly sleep?:
   try {
     validateSleep({ sleep }, Date.now())
   } catch (error) {
-    if (!(error instanceof InvalidSpecError)) throw error
-    const toFlag = (_: string, field: keyof typeof FLAGS): string => `--${FLAGS[field]}`
-    throw new CliError(error.message.replace(/^spec\.sleep\.(\w+)/, toFlag), exitCodes.usage)
+    if (!(error instanceof InvalidFieldError)) throw error
+    const flag = Object.entries(FLAGS).find(([field]) => error.path === `sleep.${field}`)?.[1]
+    throw new CliError(flag === undefined ? error.message : error.describe(`--${flag}`), exitCodes.usage)
   }
   const base = given as SleepSpec | undefined
   return { sleep: { ...base, ...sleep, ...(hasClients && { ignoreClients: { ...base?.ignoreClients, ...clients } }) } }

@@ -26,7 +26,15 @@ export interface ContentRules extends ClusterQuota {
 }
 
 /** The objects exceed a limit. */
-export class ContentError extends Error {}
+export class ContentError extends Error {
+  /** The top-level field of the spec that sets the limit, if one does. */
+  readonly field: string | undefined
+
+  constructor(message: string, field?: string) {
+    super(message)
+    this.field = field
+  }
+}
 
 /** Checks a JSON document before it is parsed. @throws ContentError */
 export function checkObjectSize(subject: string, json: Buffer): void {
@@ -106,6 +114,7 @@ export class ContentCheck {
     if (missing !== undefined)
       throw new ContentError(
         `under spec.isolation.quota, ${key} ${missing}; add defaults to spec.isolation.limits, or change the object or the quota`,
+        'isolation',
       )
     const findProblems = usage.has('pods')
       ? podProblems
@@ -114,7 +123,10 @@ export class ContentCheck {
         : undefined
     const [problem] = findProblems?.(object, limits ?? []) ?? []
     if (problem !== undefined)
-      throw new ContentError(`${key} violates spec.isolation.limits: ${problem}; change the object or the limits`)
+      throw new ContentError(
+        `${key} violates spec.isolation.limits: ${problem}; change the object or the limits`,
+        'isolation',
+      )
   }
 
   /** Must be called after the last entry. @throws ContentError */
@@ -125,6 +137,7 @@ export class ContentCheck {
     if (exceeded.length > 0)
       throw new ContentError(
         `the objects exceed spec.isolation.quota (${exceeded.sort().join(', ')}); raise the quota, or choose another class`,
+        'isolation',
       )
   }
 

@@ -32,8 +32,8 @@ export interface InspectionRequest {
 
 export type Inspection =
   | { readonly usage: Usage; readonly isCopy: boolean; readonly kubernetesVersion: string; readonly origin: Origin }
-  /** Only a BackupError has a hint. */
-  | { readonly rejection: string; readonly hint?: string }
+  /** Only a BackupError has a hint, and only a ContentError a field. */
+  | { readonly rejection: string; readonly hint?: string; readonly field?: string }
 
 /** @param onProgress gets the usage so far, because a small file can expand without end */
 export async function inspectBackup(
@@ -45,7 +45,8 @@ export async function inspectBackup(
   } catch (error) {
     if (!(error instanceof BackupError || error instanceof ContentError)) throw error
     const rejection = error.message.slice(0, MAX_MESSAGE_LENGTH)
-    return { rejection, ...(error instanceof BackupError && { hint: error.hint }) }
+    if (error instanceof BackupError) return { rejection, hint: error.hint }
+    return { rejection, ...(error.field !== undefined && { field: error.field }) }
   }
 }
 

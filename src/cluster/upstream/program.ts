@@ -5,6 +5,7 @@ import { basename } from 'node:path'
 import type { Clock } from '../../client/clock.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { computeBackoffMs } from '../../machinery/backoff.ts'
+import { FlagsRejectedError, REJECTED_FLAGS_EXIT_CODE } from '../startup/errors.ts'
 
 export interface ProgramOptions {
   readonly path: string
@@ -92,13 +93,14 @@ export class Program implements AsyncDisposable {
       const flags = await this.#options.buildFlags()
       if (this.#isStopped) return
       const startedAt = clock.steady()
-      const cause = await this.#run(flags)
+      const { code, cause } = await this.#run(flags)
       if (this.#isStopped) return
       if (clock.steady() - startedAt >= STABLE_MS) exits = 1
       const { logTail } = this
       if (this.#options.onExit?.(logTail) === false || exits >= MAX_EXITS) {
         const repeated = exits > 1 ? ` (${exits} exits in a row)` : ''
-        throw new Error(`${name} ${cause}${repeated}; its log ends with: ${logTail}`)
+        const message = `${name} ${cause}${repeated}; its log ends with: ${logTail}`
+        throw code === REJECTED_FLAGS_EXIT_CODE ? new FlagsRejectedError(message) : new Error(message)
       }
       log.warn(`${name} ${cause} and is restarted`, { log: logTail })
       await this.#delay(computeBackoffMs(exits - 1, RESTART_DELAY_MS))
@@ -106,7 +108,7 @@ export class Program implements AsyncDisposable {
   }
 
   /** Returns how the process has ended. */
-  async #run(flags: readonly string[]): Promise<string> {
+  async #run(flags: readonly string[]): Promise<{ readonly code: number | null; readonly cause: string }> {
     const child = (this.#child = spawnShell(RUN_SCRIPT, [this.#options.path, ...flags], 'pipe'))
     this.#output = ''
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
@@ -114,7 +116,7 @@ export class Program implements AsyncDisposable {
     })
     child.once('exit', () => child.stdin?.destroy())
     const [code, signal] = (await once(child, 'close')) as [number | null, string | null]
-    return signal === null ? `exited with code ${code}` : `was killed by ${signal}`
+    return { code, cause: signal === null ? `exited with code ${code}` : `was killed by ${signal}` }
   }
 
   #delay(milliseconds: number): Promise<void> {

@@ -34,6 +34,7 @@ import { removeOnExit, type Program } from './program.ts'
 import { explainWebhookRejections, repairIpAddresses, usesIpAddresses } from './start-webhooks.ts'
 import { findUnsupportedOption } from './supported.ts'
 import { Writers, type Origin } from './writers.ts'
+import { FlagsRejectedError } from '../startup/errors.ts'
 
 const START_TIMEOUT_MS = 120_000
 const START_CHECK_INTERVAL_MS = 250
@@ -183,8 +184,10 @@ export class Upstream implements UpstreamServer {
     const failure = await Promise.race([this.#backend.waitUntilReady(), this.#startFailure.promise])
     clearInterval(timer)
     clearInterval(webhookTimer)
-    if (failure !== undefined)
-      throw new Error(`cannot start Kubernetes ${version}: ${rejections ? `${rejections}. ` : ''}${failure.message}`)
+    if (failure !== undefined) {
+      const message = `cannot start Kubernetes ${version}: ${rejections ? `${rejections}. ` : ''}${failure.message}`
+      throw failure instanceof FlagsRejectedError ? new FlagsRejectedError(message) : new Error(message)
+    }
     // The guards do not know the fields of a newer program.
     const { gitVersion } = parseJson(await this.#backend.read('/version')) as VersionInfo
     if (gitVersion.split(/[-+]/)[0] !== version.split(/[-+]/)[0])

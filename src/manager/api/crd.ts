@@ -273,6 +273,17 @@ export const virtualClusterCrd: KubeObject = {
                       'The Kubernetes version that has written the data of a fork or a backup, until the first start.',
                   },
                   unappliedFields: UNAPPLIED_FIELDS_SCHEMA,
+                  invalidFields: {
+                    type: 'array',
+                    items: { type: 'string' },
+                    description:
+                      'While the last valid spec stays in force: the fields that take part in the problem that SpecValid reports.',
+                  },
+                  awaitedVersion: {
+                    type: 'string',
+                    description:
+                      'The value of the annotation tenantry.dev/accept-version for which a rejected or held-back move waits.',
+                  },
                   isolation: {
                     type: 'object',
                     'x-kubernetes-preserve-unknown-fields': true,

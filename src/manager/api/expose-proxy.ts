@@ -1,6 +1,6 @@
 /** `spec.expose.proxy`: TLS ends before the API server. */
 import { X509Certificate } from 'node:crypto'
-import { InvalidSpecError } from './errors.ts'
+import { InvalidFieldError } from './errors.ts'
 
 export interface ProxySpec {
   /** The DNS name or address of the proxy. @default that of `loadBalancer`, `nodePort` or `ingress` */
@@ -25,7 +25,7 @@ interface ExposedSpec {
 /** @throws InvalidSpecError */
 export function validateProxy(spec: ExposedSpec): void {
   const problem = findProblem(spec)
-  if (problem !== undefined) throw new InvalidSpecError(`spec.expose.${problem}`)
+  if (problem !== undefined) throw new InvalidFieldError('expose', (field) => `${field}.${problem}`)
 }
 
 function findProblem({ nodes, expose = {} }: ExposedSpec): string | undefined {

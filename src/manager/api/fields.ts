@@ -106,5 +106,6 @@ export function rejectUnknownFields(spec: object): void {
   if (unknown !== undefined)
     throw new InvalidSpecError(
       `spec.${unknown} is a field of a later release; upgrade the manager, or remove the field`,
+      { fields: [unknown] },
     )
 }

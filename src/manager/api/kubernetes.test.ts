@@ -64,12 +64,26 @@ test('validateMove names the flag of fork for a fork, which is deleted when it i
   assert.throws(fork('v1.36.1'), /Fork into v1\.35 first, or fork with --accept-version v1\.36,/)
 })
 
-test('isDecisionPending recognizes a rejection that the annotation has answered', () => {
-  let message
-  assert.throws(
-    () => validateMove({ metadata: {} }, 'v1.34.3', { version: 'v1.33.6' }),
-    (error) => Boolean((message = error.message)),
+test('isDecisionPending follows status.awaitedVersion, whatever the message says', () => {
+  assert.throws(() => validateMove({ metadata: {} }, 'v1.34.3', { version: 'v1.33.6' }), { awaitedVersion: 'v1.33' })
+  const isPending = (accepted, reason) =>
+    isDecisionPending({
+      ...annotate('accept-version', accepted),
+      status: { awaitedVersion: 'v1.33', conditions: [{ type: 'Ready', reason, message: 'reworded' }] },
+    })
+  assert.deepEqual(
+    [
+      isPending('1.33.6', 'Invalid'),
+      isPending('v1.33', 'Serving'),
+      isPending('v1.32', 'Invalid'),
+      isPending('v1.33', 'Paused'),
+    ],
+    [true, true, false, false],
   )
+})
+
+test('isDecisionPending recognizes the rejection of an earlier manager', () => {
+  const message = 'or annotate the virtual cluster with tenantry.dev/accept-version=v1.33'
   const isPending = (accepted, text = message) =>
     isDecisionPending({
       ...annotate('accept-version', accepted),
@@ -81,7 +95,7 @@ test('isDecisionPending recognizes a rejection that the annotation has answered'
   )
 })
 
-test('isDecisionPending recognizes a version that a serving cluster holds back', () => {
+test('isDecisionPending recognizes a version that an earlier manager holds back', () => {
   const conditions = [
     { type: 'Ready', reason: 'Serving', message: '' },
     {

@@ -2,7 +2,8 @@
 import { findGateProblem } from '../../cluster/upstream/flags.ts'
 import { KUBERNETES_VERSION } from '../../cluster/version.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { InvalidSpecError } from './errors.ts'
+import { parseAwaitedVersion } from './earlier-messages.ts'
+import { InvalidFieldError, InvalidSpecError } from './errors.ts'
 
 export interface KubernetesSpec {
   /** `v1.36` or `v1.36.7`. An empty string selects the own API server, also under a class. @default the own API server */
@@ -26,6 +27,7 @@ interface Movable {
         readonly version?: string
         readonly kubernetes?: UpstreamServer
         readonly dataVersion?: string
+        readonly awaitedVersion?: string
         readonly conditions?: readonly { readonly type: string; readonly reason: string; readonly message: string }[]
       }
     | undefined
@@ -77,15 +79,20 @@ export const isOwnMinor = (version: string): boolean => getMinor(version) === ge
 /** Also for the defaults of a class, which may leave the version to its clusters. @throws InvalidSpecError */
 export function validateKubernetes({ version, featureGates = {} }: KubernetesSpec = {}, nodes = 'shared'): void {
   if (version && findRelease(version) === undefined)
-    throw new InvalidSpecError(
-      `spec.kubernetes.version ${version} is not supported by this release of Tenantry; choose a version from ${ACCEPTED_VERSIONS}`,
+    throw new InvalidFieldError(
+      'kubernetes.version',
+      (field) =>
+        `${field} ${version} is not supported by this release of Tenantry; choose a version from ${ACCEPTED_VERSIONS}`,
     )
   if (version && nodes !== 'shared')
-    throw new InvalidSpecError(
-      `spec.kubernetes.version cannot be used with spec.nodes: ${nodes}, which needs the own API server; remove one of the fields`,
+    throw new InvalidFieldError(
+      'kubernetes.version',
+      (field) =>
+        `${field} cannot be used with spec.nodes: ${nodes}, which needs the own API server; remove one of the fields`,
+      ['nodes'],
     )
   const [problem] = Object.keys(featureGates).flatMap((name) => findGateProblem(name) ?? [])
-  if (problem !== undefined) throw new InvalidSpecError(`spec.kubernetes.featureGates: ${problem}`)
+  if (problem !== undefined) throw new InvalidFieldError('kubernetes.featureGates', (field) => `${field}: ${problem}`)
 }
 
 /** Equal settings yield equal JSON. @throws InvalidSpecError */
@@ -99,8 +106,10 @@ export function resolveServer(spec: {
   if (version)
     return { version: findRelease(version)!, ...(gates.length > 0 && { featureGates: Object.fromEntries(gates) }) }
   if (gates.length === 0) return undefined
-  throw new InvalidSpecError(
-    `spec.kubernetes.featureGates needs spec.kubernetes.version, because the own API server has no feature gates. The spec or its class sets ${gates[0]![0]}; set a version, or no gates with --set 'kubernetes.featureGates={}'`,
+  throw new InvalidFieldError(
+    'kubernetes.featureGates',
+    (field) =>
+      `${field} needs spec.kubernetes.version, because the own API server has no feature gates. The spec or its class sets ${gates[0]![0]}; set a version, or no gates with --set 'kubernetes.featureGates={}'`,
   )
 }
 
@@ -130,18 +139,15 @@ export function isVersionAccepted({ metadata }: Movable, version: string | undef
   return accepted !== undefined && version !== undefined && getMinor(accepted) === getMinor(version)
 }
 
-const formatDecision = (version: string): string => `${ACCEPT_VERSION_ANNOTATION}=${formatMinor(version)}`
-
 /**
  * Whether the status still asks for a decision that has been made. An annotation does not change the generation, so
  * nothing else shows that such a status is outdated.
  */
-export function isDecisionPending({ metadata, status }: Movable): boolean {
-  const accepted = normalizeVersion(metadata.annotations?.[ACCEPT_VERSION_ANNOTATION] ?? '')
-  if (accepted === undefined) return false
-  const [ready, applied] = ['Ready', 'ClassApplied'].map((type) => status?.conditions?.find((one) => one.type === type))
-  if (ready?.reason === 'Invalid') return ready.message.endsWith(formatDecision(accepted))
-  return ready?.reason === 'Serving' && applied?.message.includes(formatDecision(accepted)) === true
+export function isDecisionPending(object: Movable): boolean {
+  const { awaitedVersion, conditions } = object.status ?? {}
+  const reason = conditions?.find(({ type }) => type === 'Ready')?.reason
+  if (reason !== 'Invalid' && reason !== 'Serving') return false
+  return isVersionAccepted(object, awaitedVersion ?? parseAwaitedVersion(conditions))
 }
 
 /** Returns the version that has written the data of a cluster, if it has any. */
@@ -175,7 +181,8 @@ export function validateMove(
   const subject = to
     ? `spec.kubernetes.version ${version}`
     : `spec.kubernetes.version is not set, and the own API server ${version}`
-  const [flag, annotation] = [`--accept-version ${formatMinor(version)}`, formatDecision(version)]
+  const awaitedVersion = formatMinor(version)
+  const [flag, annotation] = [`--accept-version ${awaitedVersion}`, `${ACCEPT_VERSION_ANNOTATION}=${awaitedVersion}`]
   const decision = isFork
     ? `fork with ${flag}, which sets the annotation ${annotation}`
     : `run "tenantry create --upgrade" with ${flag}, or annotate the virtual cluster with ${annotation}`
@@ -183,6 +190,7 @@ export function validateMove(
     getMinor(version) < getMinor(from)
       ? `${subject} is a downgrade from ${from}, and drops the fields and kinds that it does not know. To accept that, ${isFork ? '' : 'take a backup and '}${decision}`
       : `${subject} skips a minor version after ${from}. ${isFork ? 'Fork into' : 'Upgrade to'} v1.${getMinor(from) + 1} first, or ${decision}`,
+    { fields: ['kubernetes'], awaitedVersion },
   )
 }
 

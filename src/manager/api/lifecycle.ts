@@ -19,6 +19,8 @@ export type IncidentKind = (typeof INCIDENTS)[number]
 export interface LifecycleStatus {
   readonly stop?: Stop
   readonly incident?: IncidentKind
+  /** Whether host pods of a paused or sleeping cluster have outlasted the drain. @default false */
+  readonly hasTerminatingPods?: boolean
 }
 
 interface RecordedStatus {
@@ -84,6 +86,10 @@ export const LIFECYCLE_SCHEMA = {
         drained: { type: 'boolean', description: 'Whether the wait for the pods is over.' },
         generation: { type: 'integer', description: 'The generation of the spec when it began.' },
       },
+    },
+    hasTerminatingPods: {
+      type: 'boolean',
+      description: 'Whether host pods of a paused or sleeping virtual cluster have outlasted their grace period.',
     },
     incident: {
       type: 'string',

@@ -219,5 +219,5 @@ export const EVENT_REASONS = {
   QuotaExceeded: '`spec.isolation.quota` was lowered below the current usage.',
 } as const
 
-/** Starts the message of the event Failed when only an event can report the failure. */
-export const REJECTED_STATUS_PREFIX = 'the status is outdated, because the host rejects it: '
+/** The `action` of the event Failed by which a manager reports that the host rejects the status. */
+export const REJECTED_STATUS_ACTION = 'UpdateStatus'

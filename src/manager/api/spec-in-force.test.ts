@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { listUnappliedFields, revertUnappliedEdits } from './spec-in-force.ts'
+import { findUnrevertedProblem, listUnappliedFields, revertUnappliedEdits } from './spec-in-force.ts'
 
 const build = (spec, status) => ({ metadata: { name: 'a', namespace: 'b' }, spec, status })
 const served = { version: 'v1.35.2', kubernetes: { version: 'v1.35.2' } }
@@ -40,4 +40,16 @@ test('revertUnappliedEdits overrides a class only if its API server has failed o
     version: 'v1.35.2',
     featureGates: {},
   })
+})
+
+test('findUnrevertedProblem reports a problem unless one of status.invalidFields is reverted', () => {
+  const find = (message, invalidFields) =>
+    findUnrevertedProblem(
+      build({}, { conditions: [{ type: 'SpecValid', message }], unappliedFields: [{ name: 'sleep' }], invalidFields }),
+    )
+  assert.equal(find('reworded', ['sleep', 'nodes']), undefined)
+  assert.equal(find('unlike spec.sleep', ['init']), 'unlike spec.sleep')
+  // An earlier manager writes only the message.
+  assert.equal(find('spec.sleep.timeZone: "a" is not a time zone', undefined), undefined)
+  assert.match(find('spec.init.charts[0].repo: set the URL', undefined), /^spec\.init/)
 })

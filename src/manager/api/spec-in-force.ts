@@ -1,5 +1,6 @@
 /** The settings that a fork or a backup takes: those with which its source runs, and no edit that has not applied. */
 import { equalJson } from '../../machinery/equality.ts'
+import { parseFields, parseIsServerHeldBack } from './earlier-messages.ts'
 import { getEffectiveSpec } from './effective-spec.ts'
 import { FIELDS, type SpecField } from './fields.ts'
 import { applyMinimumVersion, findDifferences, type KubernetesSpec } from './kubernetes.ts'
@@ -32,6 +33,14 @@ export function listUnappliedFields(object: VirtualCluster, valid: Partial<Virtu
 export const listUnappliedPaths = ({ status }: VirtualCluster): string[] =>
   (status?.unappliedFields ?? []).map(({ name }) => `spec.${name}`)
 
+/** Returns the problem of the spec, if the values in force have that problem too. */
+export function findUnrevertedProblem({ status }: VirtualCluster): string | undefined {
+  const message = status?.conditions?.find(({ type }) => type === 'SpecValid')?.message
+  if (message === undefined) return undefined
+  const fields = status!.invalidFields ?? parseFields(message)
+  return status!.unappliedFields?.some(({ name }) => fields.includes(name)) === true ? undefined : message
+}
+
 /** Returns the cluster with an own spec that has the values in force. */
 export function revertUnappliedEdits(object: VirtualCluster): VirtualCluster {
   const reverted = { ...object, spec: replaceFields(object.spec, object.status?.unappliedFields ?? []) }
@@ -52,10 +61,7 @@ function selectServerKeys(object: VirtualCluster): KubernetesSpec {
   if (status?.version === undefined) return {}
   const served = { version: status.kubernetes?.version ?? '', featureGates: status.kubernetes?.featureGates ?? {} }
   // A copy gets the current version of the class, which this cluster has rejected.
-  const conflict = status.conditions?.find(({ type, reason }) => type === 'ClassApplied' && reason === 'Conflict')
-  // Only the message of an earlier manager names the field.
-  const isHeldBack = status.class?.heldBack?.includes('kubernetes') ?? conflict?.message.includes('spec.kubernetes')
-  if (isHeldBack === true) return served
+  if (status.class?.heldBack?.includes('kubernetes') ?? parseIsServerHeldBack(status.conditions)) return served
   const hasFailed = findUnappliedVersion(object) !== undefined
   // A stopped cluster has yet to try a change of its class, and overriding a class needs the verb escalate.
   const keys = findDifferences(getEffectiveSpec(object).kubernetes, status.kubernetes, hasFailed).filter(

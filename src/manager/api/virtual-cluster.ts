@@ -217,6 +217,10 @@ export interface VirtualClusterStatus {
   readonly dataVersion?: string
   /** While the last valid spec stays in force: the fields in which it differs from the spec. */
   readonly unappliedFields?: readonly UnappliedField[]
+  /** While the last valid spec stays in force: the fields that take part in the problem that SpecValid reports. */
+  readonly invalidFields?: readonly string[]
+  /** The value of the annotation `tenantry.dev/accept-version` for which a rejected or held-back move waits. */
+  readonly awaitedVersion?: string
   /** The Secret in the same namespace that holds the admin kubeconfig under the key `kubeconfig`. */
   readonly kubeconfigSecret?: string
   readonly state?: {

@@ -141,7 +141,9 @@ export class CopyAdmission {
         signal,
       )
       if ('rejection' in result)
-        throw result.hint ? new BackupError(result.rejection, result.hint) : new ContentError(result.rejection)
+        throw result.hint
+          ? new BackupError(result.rejection, result.hint)
+          : new ContentError(result.rejection, result.field)
       const copy = { subject: 'the backup', usage: result.usage, replaced, hasHeadroom: !result.isCopy }
       this.#reserve(target, copy, await measureFreeBytes())
       return result
@@ -167,9 +169,9 @@ export class CopyAdmission {
     } catch (error) {
       this.release(id)
       this.rejectedCount++
-      throw error instanceof ContentError || error instanceof JobLimitError
-        ? new CopyRejectedError(error.message)
-        : error
+      if (error instanceof JobLimitError) throw new CopyRejectedError(error.message)
+      if (!(error instanceof ContentError)) throw error
+      throw new CopyRejectedError(error.message, { fields: error.field === undefined ? [] : [error.field] })
     }
   }
 
@@ -191,8 +193,10 @@ export class CopyAdmission {
 
   #checkRoom(target: CopyTarget, copy: Copy): void {
     const limitBytes = this.#options.budget.resolveLimitBytes(target.spec)
-    const problem = explainOversize(copy, limitBytes) ?? this.#explainShortage(target, copy)
-    if (problem !== undefined) throw new NoRoomError(problem)
+    const oversize = explainOversize(copy, limitBytes)
+    if (oversize !== undefined) throw new NoRoomError(oversize, { fields: ['storeLimit'] })
+    const shortage = this.#explainShortage(target, copy)
+    if (shortage !== undefined) throw new NoRoomError(shortage)
   }
 
   #explainShortage({ id, spec }: Omit<CopyTarget, 'rules'>, copy: Copy): string | undefined {

@@ -24,7 +24,7 @@ for (const [kind, wrap] of [
 
   test(`BackupServer tells the client why a ${kind} has failed before its first byte`, async (t) => {
     const response = await download(t, wrap(failAfter([])))
-    assert.deepEqual([response.status, await response.json()], [500, { message: 'the process has exited' }])
+    assert.deepEqual([response.status, await response.json()], [500, { message: 'the process has exited', fields: [] }])
   })
 
   test(`BackupServer aborts the response if a ${kind} fails later`, async (t) => {

@@ -60,10 +60,13 @@ export interface ExpectedTransfer {
 /** A rejection with the HTTP status code for the client. */
 export class TransferError extends Error {
   readonly code: number
+  /** See `InvalidSpecError`. */
+  readonly fields: readonly string[]
 
-  constructor(code: number, message: string) {
+  constructor(code: number, message: string, fields: readonly string[] = []) {
     super(message)
     this.code = code
+    this.fields = fields
   }
 }
 
@@ -193,6 +196,7 @@ export class BackupServer {
       connection: 'close',
       'content-type': 'application/json',
     })
-    response.end(JSON.stringify({ message, ...(error instanceof BackupError && { hint: error.hint }) }))
+    const fields = error instanceof TransferError ? error.fields : []
+    response.end(JSON.stringify({ message, fields, ...(error instanceof BackupError && { hint: error.hint }) }))
   }
 }

@@ -429,7 +429,7 @@ export class Transfers {
       if (markers !== undefined && target.spec.paused !== true) this.#uploaded.set(id, keyOf(object))
     } catch (error) {
       if (!(error instanceof InvalidSpecError)) throw error
-      throw new TransferError(error instanceof NoRoomError ? 507 : 422, error.message)
+      throw new TransferError(error instanceof NoRoomError ? 507 : 422, error.message, error.fields)
     } finally {
       await rm(place, { force: true })
       if (transfer.isAccepted) this.#options.enqueue(object)

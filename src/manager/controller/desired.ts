@@ -9,14 +9,9 @@ import { getEffectiveSpec } from '../api/effective-spec.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import { applyMinimumVersion } from '../api/kubernetes.ts'
 import { listUnappliedFields } from '../api/spec-in-force.ts'
-import type {
-  AppliedClass,
-  ClassDefaults,
-  UnappliedField,
-  VirtualCluster,
-  VirtualClusterSpec,
-} from '../api/virtual-cluster.ts'
+import type { AppliedClass, ClassDefaults, VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import type { Desired } from '../lifecycle/plan.ts'
+import type { StatusFields } from '../lifecycle/status.ts'
 import type { ClassProblem, ResolvedSettings, Subject } from '../runtime/context.ts'
 import { ConfigReferenceError } from '../runtime/settings/config-references.ts'
 import { resolveSettings } from '../runtime/settings/resolve.ts'
@@ -41,7 +36,8 @@ export interface SettingsChoice extends Pick<Desired, 'spec' | 'problem'> {
   readonly classReport?: ClassReport
   /** What to fall back to after a later edit. */
   readonly valid?: ValidSpec
-  readonly unappliedFields?: readonly UnappliedField[]
+  /** What the status records about the spec in every state. */
+  readonly fields?: Pick<StatusFields, 'unappliedFields' | 'invalidFields' | 'awaitedVersion'>
 }
 
 type Resolve = (spec: VirtualClusterSpec) => Promise<ResolvedSettings | InvalidSpecError>
@@ -57,7 +53,8 @@ export async function chooseSettings(context: ControllerContext, subject: Subjec
       throw error
     })
   const current = await resolveCurrent(context, subject, resolve)
-  const choice = typeof current === 'string' ? await resolvePrevious(context, subject, resolve, current) : current
+  const choice =
+    current instanceof InvalidSpecError ? await resolvePrevious(context, subject, resolve, current) : current
   if (references.size === 0) runtime.stopReading()
   else runtime.references.retain(references)
   return choice
@@ -68,40 +65,64 @@ async function resolveCurrent(
   { classes }: ControllerContext,
   subject: Subject,
   resolve: Resolve,
-): Promise<SettingsChoice | string> {
+): Promise<SettingsChoice | InvalidSpecError> {
   const { object, wantedClass } = subject
-  const attempt = async (defaults?: ClassDefaults): Promise<ResolvedSettings | string> => {
+  const attempt = async (defaults?: ClassDefaults): Promise<ResolvedSettings | InvalidSpecError> => {
     const spec = defaults ? getEffectiveSpec(object, defaults) : object.spec
     const resolved = await resolve(applyMinimumVersion(object, spec))
-    if (resolved instanceof Error) return resolved.message
+    if (resolved instanceof Error) return resolved
     return { ...resolved, isMinimumVersion: spec.kubernetes?.version === undefined }
   }
   /** @param judged the defaults that the cluster has taken as far as it can */
-  const choose = (settings: ResolvedSettings | string, classReport?: ClassReport, judged?: ClassDefaults) => {
-    if (typeof settings === 'string') return settings
+  const choose = (
+    settings: ResolvedSettings | InvalidSpecError,
+    classReport?: ClassReport,
+    judged?: ClassDefaults,
+    awaitedVersion?: string,
+  ) => {
+    if (settings instanceof InvalidSpecError) return settings
     const valid = toValidSpec(subject, settings, judged)
-    return { spec: 'current', problem: undefined, settings, valid, ...(classReport && { classReport }) } as const
+    const fields = { awaitedVersion }
+    return {
+      spec: 'current',
+      problem: undefined,
+      settings,
+      valid,
+      fields,
+      ...(classReport && { classReport }),
+    } as const
   }
   if (wantedClass === undefined) return choose(await attempt())
   const inForce = object.status?.class?.name === object.spec.className ? object.status?.class : undefined
 
   if ('reason' in wantedClass) {
-    if (inForce === undefined || hasWithdrawnValues(classes, inForce)) return `spec.className: ${wantedClass.message}`
+    if (inForce === undefined || hasWithdrawnValues(classes, inForce)) return rejectClass(wantedClass.message)
     const kept = cancelUnservedMove(object, inForce)
     return choose(await attempt(kept.defaults), describeClass(object, kept, wantedClass), kept.defaults)
   }
 
   const fit = await fitDefaults(object, inForce, wantedClass.defaults, attempt)
-  if (typeof fit === 'string') return fit
+  if (fit instanceof InvalidSpecError) return fit
   const { result, defaults, heldBack, causes } = fit
   if (heldBack.length === 0) return choose(result, describeClass(object, wantedClass), defaults)
-  const message = `the class "${wantedClass.name}" does not fit this virtual cluster: ${causes.join('; ')}`
+  const message = `the class "${wantedClass.name}" does not fit this virtual cluster: ${causes.map((cause) => cause.message).join('; ')}`
   const partial = { ...inForce!, defaults, heldBack, heldBackDigest: digestHeldFields(object, heldBack) }
-  if (listWithdrawn(partial, wantedClass.defaults).length > 0) return `spec.className: ${message}`
+  if (listWithdrawn(partial, wantedClass.defaults).length > 0) return rejectClass(message, causes)
   if (isEditUnchecked(object, inForce!, heldBack))
-    return `spec.className: ${message}. The edit of the spec cannot run with the earlier ${heldBack.join(', ')}; resolve the conflict, or undo the edit`
+    return rejectClass(
+      `${message}. The edit of the spec cannot run with the earlier ${heldBack.join(', ')}; resolve the conflict, or undo the edit`,
+      causes,
+    )
   const report = describeClass(object, partial, { reason: 'Conflict', message } satisfies ClassProblem)
-  return choose(result, report, wantedClass.defaults)
+  return choose(result, report, wantedClass.defaults, findAwaitedVersion(causes))
+}
+
+const findAwaitedVersion = (causes: readonly InvalidSpecError[]): string | undefined =>
+  causes.find(({ awaitedVersion }) => awaitedVersion !== undefined)?.awaitedVersion
+
+function rejectClass(problem: string, causes: readonly InvalidSpecError[] = []): InvalidSpecError {
+  const fields = [...new Set(['className', ...causes.flatMap((cause) => cause.fields)])]
+  return new InvalidSpecError(`spec.className: ${problem}`, { fields, awaitedVersion: findAwaitedVersion(causes) })
 }
 
 /** A move cannot be undone, so a stopped cluster starts none while its class cannot confirm it. */
@@ -153,14 +174,15 @@ async function resolvePrevious(
   { specs, classes }: ControllerContext,
   { object, runtime }: Subject,
   resolve: Resolve,
-  problem: string,
+  { message: problem, fields: invalidFields, awaitedVersion }: InvalidSpecError,
 ): Promise<SettingsChoice> {
+  const none = { spec: 'none', problem, fields: { awaitedVersion } } as const
   const valid = runtime.unsavedSpec ?? specs.find(runtime.id, runtime.uid)
-  if (valid === undefined) return { spec: 'none', problem }
+  if (valid === undefined) return none
   // The owner could otherwise keep the grants of the earlier version by leaving the spec invalid.
   if (hasClassChanged(classes, object, valid)) {
     const consequence = `The API server is stopped until this is corrected, because the class "${valid.spec.className!}" has changed`
-    return { spec: 'none', problem: `${problem}. ${consequence}` }
+    return { ...none, problem: `${problem}. ${consequence}` }
   }
   // A revocation must not wait for the correction of another field.
   const { credentialsVersion } = object.spec
@@ -176,7 +198,7 @@ async function resolvePrevious(
     const revoked = settings.cause instanceof ConfigReferenceError && { jwt: [] }
     settings = await resolve({ ...spec, authentication: { ...valid.authentication, ...revoked } })
   }
-  if (settings instanceof Error) return { spec: 'none', problem }
-  const unappliedFields = listUnappliedFields(object, valid.spec)
-  return { spec: 'previous', problem, settings: { ...settings, isPrevious: true }, valid, unappliedFields }
+  if (settings instanceof Error) return none
+  const fields = { unappliedFields: listUnappliedFields(object, valid.spec), invalidFields, awaitedVersion }
+  return { spec: 'previous', problem, settings: { ...settings, isPrevious: true }, valid, fields }
 }

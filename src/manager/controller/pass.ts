@@ -7,7 +7,7 @@ import { isStoreFull } from '../../store/error.ts'
 import { ACCEPT_VERSION_ANNOTATION, isVersionAccepted } from '../api/kubernetes.ts'
 import { readIncident, readStop } from '../api/lifecycle.ts'
 import { getQuarantineLevel } from '../api/quarantine.ts'
-import { REJECTED_STATUS_PREFIX } from '../api/reasons.ts'
+import { REJECTED_STATUS_ACTION } from '../api/reasons.ts'
 import { WAKE_ANNOTATION } from '../api/sleep.ts'
 import { LOST_STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import { hasEngineChanged, listEvents } from '../lifecycle/events.ts'
@@ -200,8 +200,8 @@ export class Pass {
         return await this.#writeOnce(carriedOut, outcome)
       } catch (error) {
         if (isLastingRejection(error)) {
-          const message = `${REJECTED_STATUS_PREFIX}${error.message}`
-          this.#context.event(this.subject.object, 'Warning', 'Failed', message)
+          const message = `the status is outdated, because the host rejects it: ${error.message}`
+          this.#context.event(this.subject.object, 'Warning', 'Failed', message, REJECTED_STATUS_ACTION)
         }
         if (!isReason(error, 'Conflict') || attempt === MAX_WRITE_ATTEMPTS) throw error
       }
@@ -217,7 +217,8 @@ export class Pass {
     const now = context.now()
     const conditions = [describeQuarantine(latest)].filter((one) => one !== undefined)
     const facts = { ...describeDesired(object, this.choice), now, replica: coordinator.name, conditions }
-    const fields = { ...outcome.fields, unappliedFields: this.choice.unappliedFields }
+    const { unappliedFields, invalidFields, awaitedVersion } = this.choice.fields ?? {}
+    const fields = { unappliedFields, invalidFields, awaitedVersion, ...outcome.fields }
     const status = computeStatus(latest.status, carriedOut, facts, { ...outcome, fields })
     runtime.isStatusUncertain = true
     await statusWriter.updateStatus(object, status)

@@ -162,6 +162,8 @@ export interface PodChoice {
   /** The name of a pod that can run the control plane now, if there is one. */
   readonly pod: string | undefined
   readonly condition: ConditionUpdate
+  /** Whether the pod is blocked because a program of Kubernetes rejects its settings. @default false */
+  readonly hasRejectedFlags?: boolean
 }
 
 /** Why the programs of a Kubernetes version cannot run now. */
@@ -204,7 +206,7 @@ export interface Engine {
   prepare?(version: string): Promise<MissingPrograms | undefined> | undefined
   /** Yields why `start` would fail for lack of memory, if it would. See `StartSpec.isOptional`. */
   explainShortage?(stateId: StateId, isOptional: boolean): Promise<string | undefined>
-  /** @throws StaleStateError; RecoveryRequiredError if the data does not fit into memory; the reason of `signal` */
+  /** @throws StaleStateError; FlagsRejectedError; RecoveryRequiredError if the data does not fit into memory; the reason of `signal` */
   start(spec: StartSpec, signal: AbortSignal): Promise<ControlPlane>
   /** Deletes the pods of a state that does not run in this engine. It keeps the data, and accepts an unknown id. */
   vacate(stateId: StateId): Promise<void>

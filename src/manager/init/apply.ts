@@ -43,11 +43,12 @@ export async function applyContent(target: HelmTarget, content: InitContent, ins
 
   if (!charts.some(isDue)) await deleteAbandonedJob(target)
   const lacking = missing.find(({ key }) => data[key] === undefined)
-  if (lacking !== undefined) throw new InitError(`${lacking.field}: ${lacking.problem}`)
+  if (lacking !== undefined) throw new InitError(`${lacking.field}: ${lacking.problem}`, lacking.missingSecret)
   const changed = missing.find(({ key, digest }) => (data[toSpecKey(key)] ?? digest) !== digest)
   if (changed !== undefined)
     throw new InitError(
       `${changed.field} has changed, and cannot be applied without its source: ${changed.problem}; create the source, or pass the values to "tenantry create --upgrade" again`,
+      changed.missingSecret,
     )
   for (const chart of charts) if (!isDue(chart)) data[toSpecKey(chart.key)] = digestChartSpec(chart.spec)
   if (!equalJson(before, data)) await save()

@@ -2,12 +2,20 @@
 import { createHash, createHmac } from 'node:crypto'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { parseDurationMs } from '../../machinery/duration.ts'
-import { InvalidSpecError } from '../api/errors.ts'
+import { InvalidFieldError } from '../api/errors.ts'
 import { DEFAULT_CHART_TIMEOUT, DEFAULT_HELM_IMAGE, type InitChart, type InitSpec } from '../api/init.ts'
 import type { TextSource } from '../api/key-reference.ts'
 
 /** A part of `spec.init` cannot be applied. The message starts with its field. */
-export class InitError extends Error {}
+export class InitError extends Error {
+  /** The name of the Secret whose absence is the cause. */
+  readonly missingSecret: string | undefined
+
+  constructor(message: string, missingSecret?: string) {
+    super(message)
+    this.missingSecret = missingSecret
+  }
+}
 
 interface Entry {
   /** Such as `spec.init.manifests[0]`. */
@@ -35,6 +43,7 @@ export interface ChartEntry extends Entry {
 /** An entry whose ConfigMap or Secret is missing. That is no failure if the entry has been applied, and has not changed. */
 interface MissingEntry extends Entry {
   readonly problem: string
+  readonly missingSecret: string | undefined
 }
 
 export interface InitContent {
@@ -45,7 +54,8 @@ export interface InitContent {
 }
 
 /** Returns the text, or the reason why there is none. */
-export type ReadText = (source: TextSource) => Promise<string | Error>
+export type ReadText = (source: TextSource) => Promise<string | ReadError>
+type ReadError = Error & { readonly missingSecret?: string | undefined }
 
 const MAX_TIMEOUT_MS = 3_600_000
 /** A class becomes one expression of the escalation policy, whose length is limited. */
@@ -61,7 +71,7 @@ export function checkInit({ charts = [] }: InitSpec = {}): void {
   for (const [index, chart] of charts.entries()) {
     const isRepeated = charts.findIndex((other) => formatRelease(other) === formatRelease(chart)) < index
     const problem = isRepeated ? 'name: an earlier chart has this name and namespace; rename one' : findProblem(chart)
-    if (problem !== undefined) throw new InvalidSpecError(`spec.init.charts[${index}].${problem}`)
+    if (problem !== undefined) throw new InvalidFieldError(`init.charts[${index}]`, (field) => `${field}.${problem}`)
   }
 }
 
@@ -69,8 +79,10 @@ export function checkInit({ charts = [] }: InitSpec = {}): void {
 export function checkClassInit(init: InitSpec = {}): void {
   checkInit(init)
   if (JSON.stringify(init).length > MAX_CLASS_LENGTH)
-    throw new InvalidSpecError(
-      `spec.init has more than ${MAX_CLASS_LENGTH} characters; move content into a chart repository or a ConfigMap`,
+    throw new InvalidFieldError(
+      'init',
+      (field) =>
+        `${field} has more than ${MAX_CLASS_LENGTH} characters; move content into a chart repository or a ConfigMap`,
     )
 }
 
@@ -92,6 +104,11 @@ function findProblem({
     : undefined
 }
 
+const describeMissing = ({ message, missingSecret }: ReadError): Omit<MissingEntry, keyof Entry> => ({
+  problem: message,
+  missingSecret,
+})
+
 export async function resolveContent(init: InitSpec, read: ReadText): Promise<InitContent> {
   const content: InitContent = {
     manifests: [],
@@ -108,7 +125,7 @@ export async function resolveContent(init: InitSpec, read: ReadText): Promise<In
       key: `manifest.${computeDigest(inline ?? [isSecret, name, key])}`,
     }
     const text = inline ?? (await read(source))
-    if (text instanceof Error) content.missing.push({ ...entry, digest: '', problem: text.message })
+    if (text instanceof Error) content.missing.push({ ...entry, digest: '', ...describeMissing(text) })
     else content.manifests.push({ ...entry, digest: computeDigest(text), text, isSecret })
   }
   for (const [index, spec] of (init.charts ?? []).entries()) {
@@ -118,9 +135,9 @@ export async function resolveContent(init: InitSpec, read: ReadText): Promise<In
       valuesFrom && read(valuesFrom),
       ...(name === undefined ? [] : ['username', 'password'].map((key) => read({ secretKeyRef: { name, key } }))),
     ])
-    const problem = texts.find((text) => text instanceof Error)?.message
-    if (problem !== undefined) {
-      content.missing.push({ ...entry, digest: digestChartSpec(spec), problem })
+    const failure = texts.find((text) => text instanceof Error)
+    if (failure !== undefined) {
+      content.missing.push({ ...entry, digest: digestChartSpec(spec), ...describeMissing(failure) })
       continue
     }
     const [referenced, username, password] = texts as (string | undefined)[]

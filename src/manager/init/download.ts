@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { createSecureContext } from 'node:tls'
 import type { EgressPolicy } from '../../apiserver/dial/egress-policy.ts'
-import type { Lookup } from '../../apiserver/dial/lookup.ts'
-import { connectPlainly, connectTls, resolveTargets } from '../../apiserver/dial/secure.ts'
+import { NoSuchHostError, type Lookup } from '../../apiserver/dial/lookup.ts'
+import { connectPlainly, connectTls, EgressDeniedError, resolveTargets } from '../../apiserver/dial/secure.ts'
 import { hostOf } from '../../client/url-host.ts'
 import { decodeUserDocument } from '../../machinery/codec/user-file.ts'
 import type { ChartEntry } from './content.ts'
@@ -179,10 +179,12 @@ async function connect(url: URL, { policy, lookup, signal, insecure, now }: Fetc
     if (!isTls) return await connectPlainly({ targets, port, signal })
     return await connectTls({ targets, port, signal, serverName: host, context: createSecureContext(), insecure, now })
   } catch (error) {
-    const { message } = error as Error
-    if (!/may not connect|no such host/.test(message)) throw error
-    throw new Error(`${message}; check the address and the manager's --allow-calls, or put the chart into archive`, {
-      cause: error,
-    })
+    if (!(error instanceof EgressDeniedError || error instanceof NoSuchHostError)) throw error
+    throw new Error(
+      `${error.message}; check the address and the manager's --allow-calls, or put the chart into archive`,
+      {
+        cause: error,
+      },
+    )
   }
 }

@@ -47,7 +47,7 @@ export async function encodeManifests(
     return encoded
   } catch (error) {
     const { message } = error as Error
-    if (error instanceof JobFailedError && message.startsWith('spec.init')) throw new InitError(message)
+    if (error instanceof JobFailedError && error.className === InitError.name) throw new InitError(message)
     const fix = error instanceof JobLimitError ? '; split the manifest, or use fewer aliases' : ''
     throw new InitError(`${all[encoded.size]?.field ?? 'spec.init.manifests'}: ${message}${fix}`)
   }

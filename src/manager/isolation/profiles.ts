@@ -15,6 +15,7 @@ import type { IsolationPolicy, Toleration } from '../../syncer/policy/isolation.
 import { validateQuotaAndLimits } from './quota.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import { InvalidFieldError } from '../api/errors.ts'
 
 export type Isolation = NonNullable<VirtualClusterSpec['isolation']>
 export type Profile = NonNullable<Isolation['profile']>
@@ -39,7 +40,7 @@ const NO_NODE_AGENT_MESSAGE =
   'services is node, but the node agent is not installed: install Tenantry with nodeServices.enabled'
 
 /** The isolation settings are invalid or incomplete. */
-export class IsolationError extends Error {}
+export class IsolationError extends InvalidFieldError {}
 
 /** @throws IsolationError */
 export function resolveIsolation(
@@ -62,7 +63,7 @@ export function resolveIsolation(
       ...validateQuotaAndLimits({ ...(quota && { quota }), ...(limits && { limits }) }),
     }
   } catch (error) {
-    throw new IsolationError(`spec.isolation.${(error as Error).message}`)
+    throw new IsolationError('isolation', (field) => `${field}.${(error as Error).message}`)
   }
 }
 
@@ -158,7 +159,9 @@ const PROFILES: Readonly<
     const runtimeClass = own.runtimeClass ?? sandbox
     if (runtimeClass === undefined)
       throw new IsolationError(
-        'spec.isolation: the profile sandboxed needs a runtimeClass, or a manager that was started with --sandbox-class',
+        'isolation',
+        (field) =>
+          `${field}: the profile sandboxed needs a runtimeClass, or a manager that was started with --sandbox-class`,
       )
     return { podSecurity: 'baseline', runtimeClass, runtimeClasses: [runtimeClass], networkPolicy: {} }
   },
@@ -166,7 +169,9 @@ const PROFILES: Readonly<
     const value = `${namespace}.${name}`
     if (own.nodeSelector === undefined && value.length > MAX_LABEL_VALUE_LENGTH)
       throw new IsolationError(
-        `spec.isolation: ${value} is too long for a node label value; select the dedicated nodes with spec.isolation.nodeSelector`,
+        'isolation',
+        (field) =>
+          `${field}: ${value} is too long for a node label value; select the dedicated nodes with spec.isolation.nodeSelector`,
       )
     return {
       podSecurity: 'baseline',

@@ -3,7 +3,7 @@ import { timestamp } from '../../machinery/codec/times.ts'
 import { parseDurationMs } from '../../machinery/duration.ts'
 import { nextTime, parseSchedule, type Schedule } from '../../machinery/schedule/schedule.ts'
 import { isZone } from '../../machinery/schedule/zone.ts'
-import { InvalidSpecError } from '../api/errors.ts'
+import { InvalidFieldError } from '../api/errors.ts'
 import type { NextSleep, SleepSpec } from '../api/sleep.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 
@@ -25,18 +25,23 @@ export function maySleep(sleep: SleepSpec | undefined): boolean {
 export function validateSleep({ sleep, nodes = 'shared' }: Partial<VirtualClusterSpec>, now: number): void {
   if (sleep === undefined) return
   if (sleep.afterIdle !== undefined && parseDurationMs(sleep.afterIdle) === undefined)
-    throw new InvalidSpecError(
-      `spec.sleep.afterIdle: "${sleep.afterIdle}" is negative or not a duration; write one such as 30m or 2h`,
+    throw new InvalidFieldError(
+      'sleep.afterIdle',
+      (field) => `${field}: "${sleep.afterIdle}" is negative or not a duration; write one such as 30m or 2h`,
     )
   if (sleep.timeZone !== undefined && !isZone(sleep.timeZone))
-    throw new InvalidSpecError(
-      `spec.sleep.timeZone: "${sleep.timeZone}" is not a time zone; use an IANA name such as Europe/Berlin`,
+    throw new InvalidFieldError(
+      'sleep.timeZone',
+      (field) => `${field}: "${sleep.timeZone}" is not a time zone; use an IANA name such as Europe/Berlin`,
     )
   computeNextSleep(sleep, undefined, now)
   computeNextWake(sleep, undefined, now)
   if (nodes !== 'shared' && maySleep(sleep))
-    throw new InvalidSpecError(
-      `spec.sleep cannot be used with spec.nodes: ${nodes}, because the cluster's own nodes need its API server; remove it, or set afterIdle to "0" and schedule to "" if a class supplies it`,
+    throw new InvalidFieldError(
+      'sleep',
+      (field) =>
+        `${field} cannot be used with spec.nodes: ${nodes}, because the cluster's own nodes need its API server; remove it, or set afterIdle to "0" and schedule to "" if a class supplies it`,
+      ['nodes'],
     )
 }
 
@@ -69,8 +74,9 @@ function computeNext(
   const time = 'problem' in parsed ? undefined : nextTime(parsed.schedule, now, timeZone)
   if (time !== undefined) return { time: timestamp(time), schedule, timeZone }
   const problem = 'problem' in parsed ? parsed.problem : 'it names no date that exists'
-  throw new InvalidSpecError(
-    `spec.sleep.${field}: "${schedule}" is invalid: ${problem}; write a cron schedule such as "${EXAMPLES[field]}"`,
+  throw new InvalidFieldError(
+    `sleep.${field}`,
+    (name) => `${name}: "${schedule}" is invalid: ${problem}; write a cron schedule such as "${EXAMPLES[field]}"`,
   )
 }
 

@@ -113,7 +113,12 @@ export function computeStatus(
 function computeLifecycle({ stop, incident }: Plan, outcome: Outcome): LifecycleStatus | undefined {
   if (isServing(outcome) || (stop ?? incident) === undefined) return undefined
   const isWaiting = outcome.state === 'Draining' && outcome.terminating !== undefined
-  return { ...(stop && { stop: { ...stop, drained: stop.drained && !isWaiting } }), ...(incident && { incident }) }
+  const isStopped = outcome.state === 'Paused' || outcome.state === 'Asleep'
+  return {
+    ...(stop && { stop: { ...stop, drained: stop.drained && !isWaiting } }),
+    ...(incident && { incident }),
+    ...(isStopped && outcome.terminating !== undefined && { hasTerminatingPods: true }),
+  }
 }
 
 /** Returns why the cluster is not ready, unless that is for a running control plane to say. */

@@ -174,7 +174,8 @@ export class MemoryBudget implements Totals {
       this.#waiting.set(stateId, { cluster: { stateId, namespace, name }, engine, usage })
       throw new RecoveryRequiredError(
         'InsufficientMemory',
-        `${shortage}. The data is kept, and the virtual cluster starts as soon as it fits`,
+        shortage,
+        'The data is kept, and the virtual cluster starts as soon as it fits',
       )
     }
     this.#waiting.delete(stateId)

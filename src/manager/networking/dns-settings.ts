@@ -4,7 +4,7 @@ import { parseName } from '../../dns/name.ts'
 import { canonicalizeAddress } from '../../dns/reverse.ts'
 import { DEFAULT_CLUSTER_DOMAIN } from '../../machinery/names.ts'
 import { MAX_FORMER_DOMAINS, type DnsSpec, type DnsStatus } from '../api/dns.ts'
-import { InvalidSpecError } from '../api/errors.ts'
+import { InvalidFieldError } from '../api/errors.ts'
 
 export interface ResolvedDns {
   /** Undefined for a cluster that uses no DNS setting. */
@@ -28,8 +28,10 @@ export function resolveDns(
 ): ResolvedDns {
   const { clusterDomain: domain = DEFAULT_CLUSTER_DOMAIN, forwarders = [], stubZones = [], hosts = [] } = spec
   if (!isClusterDomain(domain))
-    throw new InvalidSpecError(
-      `spec.dns.clusterDomain ${domain} would overlap with names of Services, pods or addresses; choose a domain without the labels svc, pod and arpa`,
+    throw new InvalidFieldError(
+      'dns.clusterDomain',
+      (field) =>
+        `${field} ${domain} would overlap with names of Services, pods or addresses; choose a domain without the labels svc, pod and arpa`,
     )
   const formerDomains = listFormerDomains(domain, previous)
   const denied: string[] = []
@@ -37,28 +39,31 @@ export function resolveDns(
     texts.flatMap((text, i) => {
       const server = parseServer(text, `${path}[${i}]`)
       const problem = checkServer(server)
-      if (problem !== undefined) denied.push(`${path}[${i}]: ${text} is not used, because ${problem}`)
+      if (problem !== undefined) denied.push(`spec.${path}[${i}]: ${text} is not used, because ${problem}`)
       return problem === undefined ? [server] : []
     })
 
   const resolvedZones = stubZones.map(({ zone, servers }, i) => {
-    const path = `spec.dns.stubZones[${i}]`
+    const path = `dns.stubZones[${i}]`
     checkExternalName(zone, domain, `${path}.zone`)
     if (stubZones.findIndex((other) => other.zone === zone) < i)
-      throw new InvalidSpecError(`${path}.zone: ${zone} is listed twice; merge the entries`)
+      throw new InvalidFieldError(`${path}.zone`, (field) => `${field}: ${zone} is listed twice; merge the entries`)
     return { zone, servers: resolveServers(servers, `${path}.servers`) }
   })
   for (const [i, { ip, hostnames }] of hosts.entries()) {
     if (canonicalizeAddress(ip) === undefined)
-      throw new InvalidSpecError(`spec.dns.hosts[${i}].ip must be an IP address, not ${JSON.stringify(ip)}`)
-    for (const [j, name] of hostnames.entries()) checkExternalName(name, domain, `spec.dns.hosts[${i}].hostnames[${j}]`)
+      throw new InvalidFieldError(
+        `dns.hosts[${i}].ip`,
+        (field) => `${field} must be an IP address, not ${JSON.stringify(ip)}`,
+      )
+    for (const [j, name] of hostnames.entries()) checkExternalName(name, domain, `dns.hosts[${i}].hostnames[${j}]`)
   }
 
   const hasDomains = domain !== DEFAULT_CLUSTER_DOMAIN || formerDomains.length > 0
   const former = formerDomains.length > 0 && { formerDomains }
   const settings: DnsSettings = {
     ...(hasDomains && { domain, ...former }),
-    ...(forwarders.length > 0 && { forwarders: resolveServers(forwarders, 'spec.dns.forwarders') }),
+    ...(forwarders.length > 0 && { forwarders: resolveServers(forwarders, 'dns.forwarders') }),
     ...(stubZones.length > 0 && { stubZones: resolvedZones }),
     ...(hosts.length > 0 && { hosts }),
   }
@@ -82,11 +87,16 @@ function listFormerDomains(domain: string, previous: DnsStatus | undefined): str
 
 function checkExternalName(name: string, domain: string, path: string): void {
   if (parseName(name) === undefined)
-    throw new InvalidSpecError(`${path}: ${name} is not a DNS name; use labels of at most 63 characters`)
+    throw new InvalidFieldError(
+      path,
+      (field) => `${field}: ${name} is not a DNS name; use labels of at most 63 characters`,
+    )
   const zone = [domain, DEFAULT_CLUSTER_DOMAIN].find((own) => name === own || name.endsWith(`.${own}`))
   if (zone !== undefined)
-    throw new InvalidSpecError(
-      `${path}: ${name} is in the cluster domain ${zone}, whose names come from Services and pods; use a name outside it, or create a Service`,
+    throw new InvalidFieldError(
+      path,
+      (field) =>
+        `${field}: ${name} is in the cluster domain ${zone}, whose names come from Services and pods; use a name outside it, or create a Service`,
     )
 }
 
@@ -95,7 +105,9 @@ function parseServer(text: string, path: string): Required<Resolver> {
   const address = canonicalizeAddress(host)
   const port = Number(digits)
   if (address !== undefined && port >= 1 && port <= 65_535) return { address, port }
-  throw new InvalidSpecError(
-    `${path} must be an IP address with an optional port, such as 192.0.2.53 or [2001:db8::53]:5353, not ${JSON.stringify(text)}`,
+  throw new InvalidFieldError(
+    path,
+    (field) =>
+      `${field} must be an IP address with an optional port, such as 192.0.2.53 or [2001:db8::53]:5353, not ${JSON.stringify(text)}`,
   )
 }

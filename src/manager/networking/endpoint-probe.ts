@@ -5,6 +5,7 @@
 import { createSecureContext } from 'node:tls'
 import type { Lookup } from '../../apiserver/dial/lookup.ts'
 import type { EgressPolicy } from '../../apiserver/dial/egress-policy.ts'
+import { CertificateError } from '../../apiserver/dial/errors.ts'
 import { connectTls, resolveTargets } from '../../apiserver/dial/secure.ts'
 import { TlsContextCache } from '../../apiserver/dial/tls-contexts.ts'
 import type { Clock } from '../../client/clock.ts'
@@ -97,5 +98,5 @@ function describeFailure(error: unknown): ProbeFailure {
     return { reason: 'Unverified', cause: `no handshake within ${HANDSHAKE_TIMEOUT_MS / 1000} s` }
   // The message can quote the names in a foreign certificate.
   const cause = message.slice(0, 300)
-  return { reason: message.startsWith('tls: failed to verify certificate') ? 'WrongCertificate' : 'Unverified', cause }
+  return { reason: error instanceof CertificateError ? 'WrongCertificate' : 'Unverified', cause }
 }

@@ -1,7 +1,7 @@
 /** Validates `serviceCIDR` of a VirtualCluster or of a class. */
 import { contains, isCanonicalCidr, parsePrefix } from '../../machinery/ip.ts'
 import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
-import { InvalidSpecError } from '../api/errors.ts'
+import { InvalidFieldError } from '../api/errors.ts'
 
 /** The address ranges that are in use on the host. */
 export interface HostRanges {
@@ -19,24 +19,32 @@ export interface HostRanges {
 export function validateServiceRange(range: string, { services }: IsolationPolicy, host: HostRanges | undefined): void {
   const prefix = parsePrefix(range)
   if (prefix?.address.bytes.length !== 4 || prefix.bits < 8 || prefix.bits > 28 || isCanonicalCidr(range).length > 0)
-    throw new InvalidSpecError(
-      `spec.serviceCIDR is ${JSON.stringify(range)}; it must be an IPv4 range from /8 to /28, such as 10.200.0.0/16`,
+    throw new InvalidFieldError(
+      'serviceCIDR',
+      (field) => `${field} is ${JSON.stringify(range)}; it must be an IPv4 range from /8 to /28, such as 10.200.0.0/16`,
     )
   if (services !== 'node')
-    throw new InvalidSpecError(
-      'spec.serviceCIDR needs spec.isolation.services: node, because only the node agent routes addresses that the host does not know',
+    throw new InvalidFieldError(
+      'serviceCIDR',
+      (field) =>
+        `${field} needs spec.isolation.services: node, because only the node agent routes addresses that the host does not know`,
+      ['isolation'],
     )
   if (host === undefined) return
   if (host.services.length > 0 && host.services.every((one) => one.includes(':')))
-    throw new InvalidSpecError('spec.serviceCIDR needs a host cluster with IPv4 Services; remove the field')
+    throw new InvalidFieldError(
+      'serviceCIDR',
+      (field) => `${field} needs a host cluster with IPv4 Services; remove the field`,
+    )
   for (const [ranges, what] of [
     [host.services, "the host's Service CIDR"],
     [host.nodes, 'an address or pod CIDR of a host node'],
   ] as const) {
     const other = ranges.find((one) => contains(one, range) || contains(range, one))
     if (other !== undefined)
-      throw new InvalidSpecError(
-        `spec.serviceCIDR ${range} overlaps ${other}, which is ${what}; choose a range that the host does not use`,
+      throw new InvalidFieldError(
+        'serviceCIDR',
+        (field) => `${field} ${range} overlaps ${other}, which is ${what}; choose a range that the host does not use`,
       )
   }
 }

@@ -58,7 +58,7 @@ export interface ReconcileContext extends RuntimeServices {
   /** Counts an unexpected exit of a control plane for the metrics. */
   countExit(engine: EngineName): void
   /** Records an event on the VirtualCluster. */
-  event(object: VirtualCluster, type: 'Normal' | 'Warning', reason: string, message: string): void
+  event(object: VirtualCluster, type: 'Normal' | 'Warning', reason: string, message: string, action?: string): void
 }
 
 /** Why the current version of a class cannot be used. */

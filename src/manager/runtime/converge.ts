@@ -60,7 +60,8 @@ async function actOrBlock(
       runtime.enter('Blocked')
       await stopTraffic(context, current)
     }
-    return { state: runtime.state, blocker }
+    const awaitedVersion = error instanceof InvalidSpecError ? error.awaitedVersion : undefined
+    return { state: runtime.state, blocker, ...(awaitedVersion !== undefined && { fields: { awaitedVersion } }) }
   }
 }
 

@@ -20,6 +20,8 @@ import { describeHolder, type ReferencedObjects } from './settings/referenced-ob
 export interface InitProgress {
   readonly reason: 'Initializing' | 'InitFailed' | 'Applied'
   readonly message: string
+  /** See `InitError`. */
+  readonly missingSecret?: string | undefined
 }
 
 export interface InitializerOptions {
@@ -151,9 +153,9 @@ export class Initializer {
   ): Promise<void> {
     const { clock, installChart, requeue, budget, trials } = this.#options
     const { signal } = run.stopped
-    const report = (reason: InitProgress['reason'], message: string): void => {
+    const report = (reason: InitProgress['reason'], message: string, missingSecret?: string): void => {
       signal.throwIfAborted()
-      run.progress = { reason, message: message.slice(0, MAX_MESSAGE_LENGTH) }
+      run.progress = { reason, message: message.slice(0, MAX_MESSAGE_LENGTH), missingSecret }
       requeue(object, 0)
     }
     // A failure stays visible during the retries.
@@ -174,7 +176,7 @@ export class Initializer {
         return report(APPLIED.reason, APPLIED.message)
       } catch (error) {
         const { message } = error as Error
-        if (error instanceof InitError) report('InitFailed', message)
+        if (error instanceof InitError) report('InitFailed', message, error.missingSecret)
         else onWait(`spec.init waits for the API server: ${message}`)
       } finally {
         await client.close()

@@ -5,10 +5,13 @@ import { LOST_STATE_ANNOTATION, STATE_ANNOTATION, type VirtualCluster } from '..
 /** A start has found that the virtual cluster cannot run yet. Its phase becomes Waiting, and nothing is changed on the host. */
 export class RecoveryRequiredError extends Error {
   readonly reason: 'StateOutdated' | 'InsufficientMemory'
+  /** The message without the consequence, which does not hold if another engine serves the cluster. */
+  readonly problem: string
 
-  constructor(reason: RecoveryRequiredError['reason'], message: string) {
-    super(message)
+  constructor(reason: RecoveryRequiredError['reason'], problem: string, consequence?: string) {
+    super(consequence === undefined ? problem : `${problem}. ${consequence}`)
     this.reason = reason
+    this.problem = problem
   }
 }
 

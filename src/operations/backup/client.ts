@@ -22,6 +22,7 @@ import { CliError, exitCodes } from '../errors.ts'
 import { getRemainingMs, waitFor, type Host } from '../virtual-clusters.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { ignoreNotFound, ignoreReasons } from '../../client/errors.ts'
+import { parseFields } from '../../manager/api/earlier-messages.ts'
 
 /** A bearer token for the backup server, and the annotation that announces its hash to the manager. */
 export interface Ticket {
@@ -169,11 +170,23 @@ function awaitResponse(outgoing: ReturnType<typeof request>): Promise<IncomingMe
 /** The state of the virtual cluster allows no such transfer. */
 export class TransferConflictError extends CliError {}
 
+/** Any other rejection by the manager. */
+export class TransferRejectedError extends CliError {
+  /** The top-level fields of the spec that the backup does not fit. */
+  readonly fields: readonly string[]
+
+  constructor(message: string, hint: string | undefined, fields: readonly string[]) {
+    super(message, exitCodes.failed, hint)
+    this.fields = fields
+  }
+}
+
 /** @throws CliError with the manager's message unless the status is 200 */
 async function checkResponse(response: IncomingMessage): Promise<IncomingMessage> {
   if (response.statusCode === 200) return response
-  const { message, hint } = (await json(response)) as { message: string; hint?: string }
-  throw new (response.statusCode === 409 ? TransferConflictError : CliError)(message, exitCodes.failed, hint)
+  const { message, hint, fields } = (await json(response)) as { message: string; hint?: string; fields?: string[] }
+  if (response.statusCode === 409) throw new TransferConflictError(message, exitCodes.failed, hint)
+  throw new TransferRejectedError(message, hint, fields ?? parseFields(message))
 }
 
 /** Returns a hash that proves that this user may read the kubeconfig Secret, or '' if the Secret does not exist yet. */

@@ -27,7 +27,15 @@ import { printExpiryNotice } from '../expiry.ts'
 import { hasAdoptedState } from '../orphans.ts'
 import { formatCount } from '../plural.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
-import { connectToBackupServer, createTicket, hasData, isBrokenConnection, scopeHints, type Ticket } from './client.ts'
+import {
+  connectToBackupServer,
+  createTicket,
+  hasData,
+  isBrokenConnection,
+  scopeHints,
+  TransferRejectedError,
+  type Ticket,
+} from './client.ts'
 import { Contents } from './contents.ts'
 import { requireVerifiedIsolation, warnIfOtherState } from './host-check.ts'
 import { printInitNotes } from './init-notes.ts'
@@ -204,7 +212,8 @@ export async function restoreBackup(
     reportOutcome(error)
     if (oversizedKeys.length > skipped.size)
       host.notify('note: "tenantry restore --skip-oversized" leaves out the objects that are too large')
-    if (target !== undefined && /spec\.(isolation|storeLimit)/.test(String(error)))
+    const unfitFields = error instanceof TransferRejectedError ? error.fields : []
+    if (target !== undefined && unfitFields.some((field) => field === 'isolation' || field === 'storeLimit'))
       host.notify(
         target.created
           ? 'note: "tenantry restore --set KEY=VALUE" changes the saved spec, as in --set isolation.quota.pods=50'

@@ -4,7 +4,7 @@ import { formatDocsLink } from '../../build/links.ts'
 import { ConnectionError } from '../../client/errors.ts'
 import { hasNeverHadData, hasNewState, isRestoreTarget } from '../../manager/api/data-history.ts'
 import { hasPhase } from '../../manager/api/readiness.ts'
-import { listUnappliedPaths } from '../../manager/api/spec-in-force.ts'
+import { findUnrevertedProblem, listUnappliedPaths } from '../../manager/api/spec-in-force.ts'
 import { STATE_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { checkManagerLease, isNamespaceUnserved } from '../manager-liveness.ts'
@@ -65,15 +65,15 @@ export async function saveBackup(
       lines.push(
         `warning: the backup of "${name!}" does not fit its own settings: ${problem}. Restore it with other settings, as with "tenantry restore --set"`,
       )
-    const invalid = object.status?.conditions?.find(({ type }) => type === 'SpecValid')
+    const invalid = findUnrevertedProblem(object)
     const reverted = listUnappliedPaths(object)
     if (reverted.length > 0)
       lines.push(
         `note: the backup of "${name!}" has the values in force instead of the unapplied ${reverted.join(', ')}`,
       )
-    if (invalid !== undefined && !reverted.some((path) => invalid.message.includes(path)))
+    if (invalid !== undefined)
       lines.push(
-        `warning: the backup of "${name!}" has its invalid spec, so a new cluster needs "tenantry restore --set": ${invalid.message}`,
+        `warning: the backup of "${name!}" has its invalid spec, so a new cluster needs "tenantry restore --set": ${invalid}`,
       )
     for (const key of oversizedKeys)
       lines.push(

@@ -21,7 +21,6 @@ export interface Conversion {
   readonly hasUnknownKeys: boolean
 }
 
-const UNKNOWN_KEY = 'the key is unknown'
 const ROWS = TABLE.flatMap((row) => row.keys.map((key) => ({ row, key, path: key.split('.') })))
 
 export function convertValues(
@@ -35,6 +34,7 @@ export function convertValues(
   const known = [...ledger.known.values(), ...[...ledger.verdicts.values()].map(({ path }) => path)]
   const root = new Setting(ledger, '')
 
+  let hasUnknownKeys = false
   /** Gives a verdict to whatever no converter has read. */
   const judge = (setting: Setting): void => {
     const { path, value } = setting
@@ -44,8 +44,10 @@ export function convertValues(
     if (isSection && (isObject(value) || Array.isArray(value))) setting.children().forEach(judge)
     else if (value === undefined && (isSection || ledger.known.has(formatPath(path)))) return
     else if (isSection) setting.reject('it must be a mapping')
-    else if (found === undefined || found.row.convert) setting.reject(describeUnknownKey(path, known))
-    else applyRow(found.row, root.at(found.key), setting)
+    else if (found === undefined || found.row.convert) {
+      hasUnknownKeys = true
+      setting.reject(describeUnknownKey(path, known))
+    } else applyRow(found.row, root.at(found.key), setting)
   }
   root.children().forEach(judge)
 
@@ -54,7 +56,7 @@ export function convertValues(
     outcome !== 'unsupported' &&
     all.some((outer) => outer.outcome !== 'mapped' && outer.path.length < path.length && startsWith(path, outer.path))
   const verdicts = all.filter((verdict) => !isOverruled(verdict))
-  return { spec: target.spec, verdicts, hasUnknownKeys: verdicts.some(({ text }) => text.startsWith(UNKNOWN_KEY)) }
+  return { spec: target.spec, verdicts, hasUnknownKeys }
 }
 
 /** Returns the row with the longest key that covers a path. */
@@ -74,5 +76,5 @@ function describeUnknownKey(path: Path, known: readonly Path[]): string {
   const parent = path.slice(0, -1)
   const siblings = known.filter((one) => startsWith(one, parent)).map((one) => String(one[parent.length] ?? ''))
   const meant = findSimilar(String(path.at(-1)), siblings)
-  return `${UNKNOWN_KEY}; ${meant === undefined ? 'check its spelling and indentation' : `did you mean ${meant}?`}`
+  return `the key is unknown; ${meant === undefined ? 'check its spelling and indentation' : `did you mean ${meant}?`}`
 }

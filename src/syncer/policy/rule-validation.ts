@@ -55,14 +55,17 @@ export const RULE_TYPES: Readonly<
   workloadIdentity: checkWorkloadIdentityRule,
 }
 
+/** The rules are wrong as a whole. The message of any other TypeError continues the path of the rules. */
+export class RuleSetError extends TypeError {}
+
 /** Validates user-supplied rules, except `patches`, which need CEL: see patches/compile.ts. @throws TypeError that names the invalid rule and the expected value */
 export function checkRules(value: unknown): Partial<HostRules> {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw new TypeError('rules must be an object, such as {"ingressClasses": ["public"]}')
+    throw new RuleSetError('rules must be an object, such as {"ingressClasses": ["public"]}')
   for (const [key, rule] of Object.entries(value)) {
     const type = Object.hasOwn(RULE_TYPES, key) ? RULE_TYPES[key as keyof HostRules] : undefined
     if (type === undefined)
-      throw new TypeError(`unknown rule ${key}; the rules are ${Object.keys(RULE_TYPES).join(', ')}`)
+      throw new RuleSetError(`unknown rule ${key}; the rules are ${Object.keys(RULE_TYPES).join(', ')}`)
     if (typeof type === 'function') type(rule)
     if (type === 'boolean' && typeof rule !== 'boolean') throw new TypeError(`${key} must be true or false`)
     if (type === 'string' && typeof rule !== 'string') throw new TypeError(`${key} must be a string`)

@@ -1,6 +1,6 @@
 /** The host rules of one virtual cluster: the manager's rules, replaced key by key by `spec.rules`. */
 import type { HostRules } from './host-rules.ts'
-import { checkRules } from './rule-validation.ts'
+import { checkRules, RuleSetError } from './rule-validation.ts'
 import { checkPatches } from './patches/compile.ts'
 
 /** Why a rule does not have its full effect. */
@@ -16,20 +16,23 @@ const MANAGER_RULES: Readonly<Partial<Record<keyof HostRules, string>>> = {
 }
 
 /** Validates the value of `spec.rules`. @throws TypeError that names the invalid field */
-export function checkTenantRules(value: unknown, inherited?: Partial<HostRules>): Partial<HostRules> {
+export function checkTenantRules(
+  value: unknown,
+  inherited?: Partial<HostRules>,
+  path = 'spec.rules',
+): Partial<HostRules> {
   let rules: Partial<HostRules>
   try {
     rules = checkRules(value)
     if (rules.patches !== undefined) checkPatches(rules.patches, rules.customResources ?? inherited?.customResources)
   } catch (error) {
-    const { message } = error as Error
-    const startsWithRule = Object.keys(value ?? {}).includes(/^\w*/.exec(message)![0])
-    throw new TypeError(`spec.rules${startsWithRule ? '.' : ': '}${message}`, { cause: error })
+    const namesRule = error instanceof TypeError && !(error instanceof RuleSetError)
+    throw new TypeError(`${path}${namesRule ? '.' : ': '}${(error as Error).message}`, { cause: error })
   }
   for (const [key, reason] of Object.entries(MANAGER_RULES))
     if (Object.hasOwn(rules, key))
       throw new TypeError(
-        `spec.rules.${key} can only be set for the whole manager, because ${reason}; move it to the manager's --rules`,
+        `${path}.${key} can only be set for the whole manager, because ${reason}; move it to the manager's --rules`,
       )
   return rules
 }

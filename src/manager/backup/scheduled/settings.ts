@@ -3,15 +3,16 @@ import { createHash } from 'node:crypto'
 import { nextTime, parseSchedule } from '../../../machinery/schedule/schedule.ts'
 import { isZone } from '../../../machinery/schedule/zone.ts'
 import type { BackupSpec, BackupStatus, BackupStorageSpec } from '../../api/backup.ts'
-import { InvalidSpecError } from '../../api/errors.ts'
+import { InvalidFieldError } from '../../api/errors.ts'
 
 const MIN_INTERVAL_MS = 60_000
 
 /** Checks the fields that are set. A class and a VirtualCluster may each supply a part. @throws InvalidSpecError */
 export function validateBackup(backup: BackupSpec | undefined, now: number): void {
   if (backup?.timeZone !== undefined && !isZone(backup.timeZone))
-    throw new InvalidSpecError(
-      `spec.backup.timeZone: "${backup.timeZone}" is not a time zone; use an IANA name such as Europe/Berlin`,
+    throw new InvalidFieldError(
+      'backup.timeZone',
+      (field) => `${field}: "${backup.timeZone}" is not a time zone; use an IANA name such as Europe/Berlin`,
     )
   if (backup?.schedule) computeNextTime(backup, now)
   if (backup?.storage !== undefined) validateStorage(backup.storage)
@@ -20,17 +21,21 @@ export function validateBackup(backup: BackupSpec | undefined, now: number): voi
 function validateStorage({ type, ...fields }: BackupStorageSpec): void {
   const [surplus] = type === 'volume' ? Object.keys(fields) : []
   if (surplus !== undefined)
-    throw new InvalidSpecError(`spec.backup.storage.${surplus} does not apply to the type volume; remove it`)
+    throw new InvalidFieldError(
+      `backup.storage.${surplus}`,
+      (field) => `${field} does not apply to the type volume; remove it`,
+    )
   const missing = (['bucket', 'credentialsSecret'] as const).find((field) => fields[field] === undefined)
   if (type === 's3' && missing !== undefined)
-    throw new InvalidSpecError(`spec.backup.storage.${missing} is required for the type s3; set it`)
+    throw new InvalidFieldError(`backup.storage.${missing}`, (field) => `${field} is required for the type s3; set it`)
 }
 
 /** @throws InvalidSpecError */
 function computeNextTime({ schedule = '', timeZone }: BackupSpec, after: number): number {
   const reject = (problem: string): never => {
-    throw new InvalidSpecError(
-      `spec.backup.schedule: "${schedule}" is invalid: ${problem}; write a cron schedule such as "0 3 * * *"`,
+    throw new InvalidFieldError(
+      'backup.schedule',
+      (field) => `${field}: "${schedule}" is invalid: ${problem}; write a cron schedule such as "0 3 * * *"`,
     )
   }
   const parsed = parseSchedule(schedule)

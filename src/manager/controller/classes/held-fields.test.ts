@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { getEffectiveSpec } from '../../api/effective-spec.ts'
 import { predictSpecProblem } from '../../runtime/settings/field-checks.ts'
 import { digestHeldFields, fitDefaults, listWithdrawn } from './held-fields.ts'
+import { InvalidSpecError } from '../../api/errors.ts'
 
 const served = (version) => ({ version, kubernetes: { version } })
 
@@ -11,8 +12,9 @@ function fit(inForce, wanted, { spec = {}, status = {}, namespace = 'team' } = {
   const object = { metadata: { namespace, name: 'a' }, spec, status }
   return fitDefaults(object, inForce, wanted, async (defaults) => {
     const effective = getEffectiveSpec(object, defaults)
-    if (effective.authenticationFrom !== undefined) return 'spec.authenticationFrom: not found'
-    return predictSpecProblem({ ...object, spec: effective }, 0) ?? effective
+    if (effective.authenticationFrom !== undefined) return new InvalidSpecError('spec.authenticationFrom: not found')
+    const problem = predictSpecProblem({ ...object, spec: effective }, 0)
+    return problem === undefined ? effective : new InvalidSpecError(problem)
   })
 }
 
@@ -27,7 +29,7 @@ test('fitDefaults holds back each field that conflicts, with its cause, and take
   assert.deepEqual(defaults, { ...taken, authentication, sleep: { timeZone: 'UTC' } })
   assert.deepEqual(heldBack, ['kubernetes', 'sleep.afterIdle', 'authentication', 'authenticationFrom'])
   assert.deepEqual(
-    causes.map((cause) => /^spec\.\w+/.exec(cause)[0]),
+    causes.map((cause) => /^spec\.\w+/.exec(cause.message)[0]),
     ['spec.kubernetes', 'spec.sleep', 'spec.authenticationFrom'],
   )
 })
@@ -57,9 +59,12 @@ test('fitDefaults falls back to the version of the data, not to one that a stopp
 })
 
 test('fitDefaults blames the spec for a problem that the class has not caused', async () => {
-  assert.match(await fit({ defaults: {} }, { weight: 2 }, { status: served('v1.31.4') }), /skips a minor version/)
+  assert.match(
+    (await fit({ defaults: {} }, { weight: 2 }, { status: served('v1.31.4') })).message,
+    /skips a minor version/,
+  )
   const spec = { sleep: { timeZone: 'Europe/Atlantis' } }
-  assert.match(await fit({ defaults: {} }, { authenticationFrom: {} }, { spec }), /^spec\.sleep\.timeZone/)
+  assert.match((await fit({ defaults: {} }, { authenticationFrom: {} }, { spec })).message, /^spec\.sleep\.timeZone/)
 })
 
 test('listWithdrawn reads a stored status.class', () => {

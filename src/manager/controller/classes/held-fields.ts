@@ -8,6 +8,7 @@ import { AUTHENTICATION_FIELDS, EXPOSE_METHODS, SECTIONS } from '../../api/effec
 import { listFields } from '../../api/fields.ts'
 import { getDataVersion, isOwnMinor, type KubernetesSpec } from '../../api/kubernetes.ts'
 import type { AppliedClass, ClassDefaults, VirtualCluster } from '../../api/virtual-cluster.ts'
+import { InvalidSpecError } from '../../api/errors.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -80,7 +81,7 @@ export interface Fit<T> {
   readonly result: T
   readonly defaults: ClassDefaults
   readonly heldBack: readonly string[]
-  readonly causes: readonly string[]
+  readonly causes: readonly InvalidSpecError[]
 }
 
 /**
@@ -91,35 +92,35 @@ export async function fitDefaults<T extends object>(
   object: VirtualCluster,
   inForce: AppliedClass | undefined,
   wanted: ClassDefaults,
-  resolve: (defaults: ClassDefaults) => Promise<T | string>,
-): Promise<Fit<T> | string> {
+  resolve: (defaults: ClassDefaults) => Promise<T | InvalidSpecError>,
+): Promise<Fit<T> | InvalidSpecError> {
   const whole = await resolve(wanted)
-  if (typeof whole !== 'string') return { result: whole, defaults: wanted, heldBack: [], causes: [] }
+  if (!(whole instanceof InvalidSpecError)) return { result: whole, defaults: wanted, heldBack: [], causes: [] }
   const groups = inForce === undefined ? [] : groupChanges(inForce.defaults, wanted)
   if (groups.length === 0) return whole
   const fallback = getFallback(object, inForce!)
-  const hold = async (held: readonly string[][]): Promise<Fit<T> | string> => {
+  const hold = async (held: readonly string[][]): Promise<Fit<T> | InvalidSpecError> => {
     const defaults = keepValues(wanted, fallback, held.flat())
     const result = await resolve(defaults)
-    return typeof result === 'string' ? result : { result, defaults, heldBack: held.flat(), causes: [whole] }
+    return result instanceof InvalidSpecError ? result : { result, defaults, heldBack: held.flat(), causes: [whole] }
   }
   // One conflict is the usual case. The other changes may need each other, and the earlier values may have become invalid.
   for (const group of groups) {
     const fit = await hold([group])
-    if (typeof fit !== 'string' || groups.length === 1) return fit
+    if (!(fit instanceof InvalidSpecError) || groups.length === 1) return fit
   }
   const release = async (held: readonly string[][], fit: Fit<T>): Promise<Fit<T>> => {
-    const causes = new Set<string>()
+    const causes = new Map<string, InvalidSpecError>()
     for (const group of held) {
       const rest = held.filter((other) => other !== group)
       const next = await hold(rest)
-      if (typeof next !== 'string') return release(rest, next)
-      causes.add(next)
+      if (!(next instanceof InvalidSpecError)) return release(rest, next)
+      causes.set(next.message, next)
     }
-    return { ...fit, causes: [...causes] }
+    return { ...fit, causes: [...causes.values()] }
   }
   const fit = await hold(groups)
-  return typeof fit === 'string' ? fit : release(groups, fit)
+  return fit instanceof InvalidSpecError ? fit : release(groups, fit)
 }
 
 /** Identifies the cluster's own values in the fields that it holds back. The API server in force is safe with any edit. */

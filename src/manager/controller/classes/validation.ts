@@ -3,13 +3,13 @@ import { formatLabelSelector, labelSelectorOf, SelectorError } from '../../../ma
 import type { HostRules } from '../../../syncer/policy/host-rules.ts'
 import { checkTenantRules } from '../../../syncer/policy/tenant-rules.ts'
 import type { VirtualClusterClass, VirtualClusterClassSpec } from '../../api/class.ts'
-import { InvalidSpecError } from '../../api/errors.ts'
+import { InvalidFieldError, InvalidSpecError } from '../../api/errors.ts'
 import { validateProxy } from '../../api/expose-proxy.ts'
 import { validateKubernetes } from '../../api/kubernetes.ts'
 import type { VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 import { checkClassInit } from '../../init/content.ts'
 import { validateBackup } from '../../backup/scheduled/settings.ts'
-import { IsolationError, resolveIsolation, type IsolationDefaults } from '../../isolation/profiles.ts'
+import { resolveIsolation, type IsolationDefaults } from '../../isolation/profiles.ts'
 import { resolveDns } from '../../networking/dns-settings.ts'
 import { validateServiceRange } from '../../networking/service-range.ts'
 import { validateSleep } from '../../lifecycle/sleep-timing.ts'
@@ -32,30 +32,23 @@ export function findClassProblem(
   { isolation, rules: inherited }: ManagerDefaults,
 ): string | undefined {
   const spec = defaults as VirtualClusterSpec
-  const inDefaults = (message: string): string => message.replace(/^spec\./, 'spec.defaults.')
   const checkIsolation = (): void => {
     const policy = resolveIsolation(defaults.isolation, EXAMPLE_OWNER, isolation)
     if (defaults.serviceCIDR !== undefined) validateServiceRange(defaults.serviceCIDR, policy, undefined)
   }
   return (
-    getProblem(
-      () => labelSelectorOf(namespaceSelector),
-      (message) => `spec.namespaceSelector: ${message}`,
-    ) ??
-    getProblem(() => checkTenantRules(rules, { ...inherited, ...defaults.rules }), String) ??
-    getProblem(() => checkTenantRules(defaults.rules ?? {}, { ...inherited, ...rules }), inDefaults) ??
-    getProblem(() => validateKubernetes(defaults.kubernetes, defaults.nodes), inDefaults) ??
-    getProblem(() => validateSleep(spec, Date.now()), inDefaults) ??
-    getProblem(() => checkClassInit(defaults.init), inDefaults) ??
-    getProblem(() => resolveKubeconfigSecrets(defaults.kubeconfigSecrets, EXAMPLE_OWNER), inDefaults) ??
-    getProblem(() => validateProxy(expandNames(spec, EXAMPLE_OWNER)), inDefaults) ??
-    getProblem(() => resolveDns(defaults.dns), inDefaults) ??
-    getProblem(checkIsolation, inDefaults) ??
-    getProblem(() => validateBackup(defaults.backup, Date.now()), inDefaults) ??
-    getProblem(
-      () => resolveAuthenticationAndAudit(spec, undefined, resolveIssuer({ spec, metadata: EXAMPLE_OWNER })),
-      inDefaults,
-    )
+    getProblem(() => labelSelectorOf(namespaceSelector), 'spec.namespaceSelector: ') ??
+    getProblem(() => checkTenantRules(rules, { ...inherited, ...defaults.rules })) ??
+    getProblem(() => checkTenantRules(defaults.rules ?? {}, { ...inherited, ...rules }, 'spec.defaults.rules')) ??
+    getProblem(() => validateKubernetes(defaults.kubernetes, defaults.nodes)) ??
+    getProblem(() => validateSleep(spec, Date.now())) ??
+    getProblem(() => checkClassInit(defaults.init)) ??
+    getProblem(() => resolveKubeconfigSecrets(defaults.kubeconfigSecrets, EXAMPLE_OWNER)) ??
+    getProblem(() => validateProxy(expandNames(spec, EXAMPLE_OWNER))) ??
+    getProblem(() => resolveDns(defaults.dns)) ??
+    getProblem(checkIsolation) ??
+    getProblem(() => validateBackup(defaults.backup, Date.now())) ??
+    getProblem(() => resolveAuthenticationAndAudit(spec, undefined, resolveIssuer({ spec, metadata: EXAMPLE_OWNER })))
   )
 }
 
@@ -92,12 +85,13 @@ export function explainUnusableClass(
   return { reason: 'ClassInvalid', message: `the class "${name}" is invalid: ${problem}` }
 }
 
-function getProblem(check: () => unknown, describe: (message: string) => string): string | undefined {
+function getProblem(check: () => unknown, prefix = ''): string | undefined {
   try {
     check()
     return undefined
   } catch (error) {
-    if (![SelectorError, TypeError, IsolationError, InvalidSpecError].some((type) => error instanceof type)) throw error
-    return describe((error as Error).message)
+    if (error instanceof InvalidFieldError) return error.describe(`spec.defaults.${error.path}`)
+    if (![SelectorError, TypeError, InvalidSpecError].some((type) => error instanceof type)) throw error
+    return prefix + (error as Error).message
   }
 }

@@ -5,6 +5,7 @@
 import { EventEmitter } from 'node:events'
 import type { Duplex } from 'node:stream'
 import { every, type Clock } from '../../../client/clock.ts'
+import { FlagsRejectedError } from '../../../cluster/startup/errors.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
 import { isObject } from '../../../machinery/json-value.ts'
 import { isStoreFull, StoreError } from '../../../store/error.ts'
@@ -26,7 +27,25 @@ type Methods<T> = { readonly [K in keyof T]: (parameter: never) => unknown }
 interface Frame {
   readonly message?: object
   readonly call?: { readonly id?: number; readonly method: string; readonly parameter: unknown }
-  readonly reply?: { readonly id: number; readonly result?: unknown; readonly error?: string; readonly code?: 'full' }
+  readonly reply?: {
+    readonly id: number
+    readonly result?: unknown
+    readonly error?: string
+    readonly code?: ErrorCode
+  }
+}
+
+/** The errors that keep their class across the link. A release that does not know a code reads only the message. */
+type ErrorCode = 'full' | 'flags'
+
+function encodeError(error: unknown): { readonly error: string; readonly code?: ErrorCode } {
+  const code = isStoreFull(error) ? 'full' : error instanceof FlagsRejectedError ? 'flags' : undefined
+  return { error: (error as Error).message, ...(code && { code }) }
+}
+
+function decodeError(message: string, code: ErrorCode | undefined): Error {
+  if (code === 'full') return new StoreError('full', message)
+  return code === 'flags' ? new FlagsRejectedError(message) : new Error(message)
 }
 
 export class Link<Remote extends Methods<Remote>> extends EventEmitter implements MessagePort {
@@ -164,8 +183,7 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
     else if (isObject(call)) void this.#answer(call)
     else if (!isObject(reply)) throw new TypeError('it is neither a message, a call nor a reply')
     else if (reply.error === undefined) this.#pending.get(reply.id)?.resolve(reply.result)
-    else if (reply.code === 'full') this.#pending.get(reply.id)?.reject(new StoreError('full', reply.error))
-    else this.#pending.get(reply.id)?.reject(new Error(reply.error))
+    else this.#pending.get(reply.id)?.reject(decodeError(reply.error, reply.code))
   }
 
   async #answer({ id, method, parameter }: NonNullable<Frame['call']>): Promise<void> {
@@ -174,8 +192,7 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
       const result = await this.#handlers[method]!(parameter as never)
       if (typeof id === 'number') this.#write({ reply: { id, result } })
     } catch (error) {
-      const failure = { error: (error as Error).message, ...(isStoreFull(error) && ({ code: 'full' } as const)) }
-      if (typeof id === 'number') this.#write({ reply: { id, ...failure } })
+      if (typeof id === 'number') this.#write({ reply: { id, ...encodeError(error) } })
     }
   }
 }

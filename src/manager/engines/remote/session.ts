@@ -82,7 +82,8 @@ export async function startSession(options: EngineOptions, parts: SessionParts):
   if (response.outcome === 'stale') throw new StaleStateError(spec.seen?.revision ?? 0)
   throw new RecoveryRequiredError(
     'InsufficientMemory',
-    'the data of the virtual cluster does not fit into the memory of its pod. Raise spec.controlPlaneResources.limits.memory. The data is kept',
+    'the data of the virtual cluster does not fit into the memory of its pod. Raise spec.controlPlaneResources.limits.memory',
+    'The data is kept',
   )
 }
 

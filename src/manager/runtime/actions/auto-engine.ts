@@ -74,7 +74,7 @@ async function tryDedicated(
   } catch (error) {
     const reason = error instanceof RecoveryRequiredError ? error.reason : undefined
     if (reason === 'StateOutdated' || runtime.running !== undefined || signal.aborted || runtime.isClosed) throw error
-    const cause = shortenCause((error as Error).message.replace(/\. The data is kept.*/s, ''))
+    const cause = shortenCause(error instanceof RecoveryRequiredError ? error.problem : (error as Error).message)
     return { reason: reason === 'InsufficientMemory' ? reason : 'StartFailed', cause }
   }
 }

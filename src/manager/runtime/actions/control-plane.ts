@@ -91,7 +91,11 @@ async function runWith(
 ): Promise<Placed> {
   const { object, runtime } = current
   let spec = buildSpec(context, current, inputs, server, engine)
-  const { pod, condition: podCondition } = (await context.engines.dedicated.place(spec, runtime.running?.plane)) ?? {}
+  const {
+    pod,
+    condition: podCondition,
+    hasRejectedFlags,
+  } = (await context.engines.dedicated.place(spec, runtime.running?.plane)) ?? {}
   const conditions = podCondition === undefined ? [] : [podCondition]
   // A pod has the containers of one API server.
   if (pod !== undefined)
@@ -101,7 +105,12 @@ async function runWith(
     if (runtime.running?.engine !== 'packed' || isQuarantined(object)) {
       if (runtime.state === 'Serving') runtime.enter('Starting')
       await runtime.stop()
-      return { running: undefined, blocker: { reason: 'WaitingForPod', message: podCondition[3] }, conditions }
+      return {
+        running: undefined,
+        blocker: { reason: 'WaitingForPod', message: podCondition[3] },
+        conditions,
+        hasRejectedFlags,
+      }
     }
     spec = { ...spec, engine: 'packed', kubernetes: undefined }
   }

@@ -49,6 +49,7 @@ export async function requireRoomForCopy(
   requeue(object, RETRY_MS)
   throw new RecoveryRequiredError(
     'InsufficientMemory',
-    `${shortage}. The data is kept, and the virtual cluster starts as soon as it fits`,
+    shortage,
+    'The data is kept, and the virtual cluster starts as soon as it fits',
   )
 }

@@ -22,9 +22,8 @@ const DELETION_RETRY_MS = 60_000
 
 /** `tenantry create` needs the uid of the VirtualCluster for its Secret, so a new cluster may start before that exists. */
 function tolerateLateSecret(context: ReconcileContext, object: VirtualCluster, progress: InitProgress): InitProgress {
-  const isMissing = (name: string): boolean => progress.message.includes(`Secret "${name}" not found`)
   const names = listInitSecretNames(object.spec.init)
-  if (!names.some(isMissing)) return progress
+  if (!names.includes(progress.missingSecret ?? '')) return progress
   const remainingMs = Date.parse(object.metadata.creationTimestamp!) + names.length * SECRET_GRACE_MS - context.now()
   if (remainingMs <= 0) return progress
   context.requeue(object, remainingMs)

@@ -13,19 +13,18 @@ import type { Blocker } from '../../lifecycle/states.ts'
 import { RecoveryRequiredError } from '../../state/recovery.ts'
 import type { Running } from '../cluster-runtime.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
+import { FlagsRejectedError } from '../../../cluster/startup/errors.ts'
 
 /** With `blocker`, no control plane runs yet, and the next reconciliation has been requested. */
 export type Placed = { readonly conditions: readonly ConditionUpdate[] } & (
   | { readonly running: Running; readonly blocker?: undefined }
-  | { readonly running: undefined; readonly blocker: Blocker }
+  | { readonly running: undefined; readonly blocker: Blocker; readonly hasRejectedFlags?: boolean | undefined }
 )
 
 type Server = UpstreamServer | undefined
 type Cause = { readonly reason: Reason<'VersionApplied'>; readonly message: string }
 
 const MAX_CAUSE_LENGTH = 1000
-/** The programs exit with 1 for their flags, and with 255 or by a signal for causes that may pass. */
-const REJECTED_FLAGS = /kube-(apiserver|controller-manager) exited with code 1\b/
 const RETRY_START_MS = 60_000
 
 export const shortenCause = (cause: string): string => cause.slice(0, MAX_CAUSE_LENGTH).replace(/[.\s]+$/, '')
@@ -72,8 +71,7 @@ export async function ensureServer(
     })
   }
   // Settings that have served before are not the cause of a failure.
-  const isRejected = (cause: string): boolean =>
-    previous === undefined && current.object.status?.version === undefined && REJECTED_FLAGS.test(cause)
+  const isFirstStart = previous === undefined && current.object.status?.version === undefined
 
   if (runtime.failedMove !== undefined)
     return keepPrevious({ reason: 'RolledBack', message: runtime.failedMove.message })
@@ -92,7 +90,7 @@ export async function ensureServer(
     if (isOutdated || runtime.running || signal.aborted || runtime.isClosed) throw error
     const cause = (error as Error).message
     if (previous !== undefined) return rollBack(cause)
-    if (!isRejected(cause)) throw error
+    if (!isFirstStart || !(error instanceof FlagsRejectedError)) throw error
     runtime.enqueue(RETRY_START_MS)
     const blocker = { reason: 'StartFailed', message: `${shortenCause(cause)}. Correct spec.kubernetes` } as const
     return addCondition({ running: undefined, blocker, conditions: [] }, 'False', blocker.reason, blocker.message)
@@ -106,7 +104,7 @@ export async function ensureServer(
   }
   const { reason, message } = placed.blocker
   if (previous !== undefined && pod?.[2] === 'Blocked') return rollBack(message)
-  if (isRejected(message)) return addCondition(placed, 'False', 'StartFailed', message)
+  if (isFirstStart && placed.hasRejectedFlags === true) return addCondition(placed, 'False', 'StartFailed', message)
   if (reason !== 'Downloading' && reason !== 'VersionUnavailable') return placed
   // A cluster that starts with the own API server could only leave it by a downgrade.
   if (previous === undefined || (previous.isSubstitute && reason === 'Downloading'))

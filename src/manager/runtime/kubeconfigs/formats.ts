@@ -9,7 +9,7 @@ import { isDns1123Label, isDns1123Subdomain } from '../../../machinery/names.ts'
 import type { StringMap } from '../../../machinery/object.ts'
 import type { Owner } from '../../../syncer/host/control-plane-services.ts'
 import type { HostRules } from '../../../syncer/policy/host-rules.ts'
-import { InvalidSpecError } from '../../api/errors.ts'
+import { InvalidFieldError } from '../../api/errors.ts'
 import type { ProxySpec } from '../../api/expose-proxy.ts'
 import type { KubeconfigSecretSpec } from '../../api/kubeconfig-secrets.ts'
 import { KUBECONFIG_KEY } from '../../api/virtual-cluster.ts'
@@ -58,7 +58,8 @@ export function resolveKubeconfigSecrets(
     const isRepeated =
       entries.findIndex(({ name, namespace }) => name === entry.name && namespace === entry.namespace) < index
     const problem = isRepeated ? 'name: an earlier entry has this name and namespace; rename one' : findProblem(entry)
-    if (problem !== undefined) throw new InvalidSpecError(`spec.kubeconfigSecrets[${index}].${problem}`)
+    if (problem !== undefined)
+      throw new InvalidFieldError(`kubeconfigSecrets[${index}]`, (field) => `${field}.${problem}`)
   }
   return entries
 }

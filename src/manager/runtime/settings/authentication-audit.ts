@@ -8,7 +8,7 @@ import {
 import { SERVICE_ACCOUNT_ISSUER } from '../../../cluster/contract.ts'
 import type { ControlPlaneSpec } from '../../engines/engine.ts'
 import { formatUnknownAuditFields } from '../../api/audit-fields.ts'
-import { InvalidSpecError } from '../../api/errors.ts'
+import { InvalidFieldError } from '../../api/errors.ts'
 import type { VirtualClusterSpec } from '../../api/virtual-cluster.ts'
 
 /** @throws InvalidSpecError with upstream's validation message */
@@ -30,14 +30,14 @@ export function resolveAuthenticationAndAudit(
     }
   } catch (error) {
     if (error instanceof AuthenticationConfigError) {
-      if (text === undefined) throw new InvalidSpecError(`spec.authentication: ${error.message}`)
+      if (text === undefined) throw new InvalidFieldError('authentication', (field) => `${field}: ${error.message}`)
       // The message could quote the Secret, which the author of the spec may not be allowed to read.
       const why =
         authenticationFrom?.secretKeyRef === undefined ? error.message : 'no valid AuthenticationConfiguration'
-      throw new InvalidSpecError(`spec.authenticationFrom: ${why}`)
+      throw new InvalidFieldError('authenticationFrom', (field) => `${field}: ${why}`)
     }
     if (error instanceof AuditPolicyError)
-      throw new InvalidSpecError(`spec.audit.policy: ${error.message}${suggestCause(audit?.policy)}`)
+      throw new InvalidFieldError('audit.policy', (field) => `${field}: ${error.message}${suggestCause(audit?.policy)}`)
     throw error
   }
 }

@@ -3,7 +3,15 @@ import type { KeyReference, TextSource } from '../../api/key-reference.ts'
 import type { ObjectLocation, ReferencedObject, ReferencedObjects } from './referenced-objects.ts'
 
 /** The reference is malformed, or its object or key does not exist. */
-export class ConfigReferenceError extends Error {}
+export class ConfigReferenceError extends Error {
+  /** The name of the Secret, if that does not exist. */
+  readonly missingSecret: string | undefined
+
+  constructor(message: string, missingSecret?: string) {
+    super(message)
+    this.missingSecret = missingSecret
+  }
+}
 
 interface Watch {
   readonly id: string
@@ -89,7 +97,8 @@ export class ConfigReferences<User extends string = string> {
 export function createMissingError(source: TextSource, exists: boolean): ConfigReferenceError {
   const [kind, { name, key }] = parseSource(source)
   const problem = exists ? `has no key ${JSON.stringify(key)}` : 'not found'
-  return new ConfigReferenceError(`${kind} ${JSON.stringify(name)} ${problem}`)
+  const missingSecret = kind === 'Secret' && !exists ? name : undefined
+  return new ConfigReferenceError(`${kind} ${JSON.stringify(name)} ${problem}`, missingSecret)
 }
 
 export function parseSource({

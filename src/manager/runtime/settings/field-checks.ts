@@ -7,7 +7,7 @@ import { applyMinimumVersion, getDataVersion, resolveServer, validateMove } from
 import { MAX_NAME_LENGTH, type VirtualCluster } from '../../api/virtual-cluster.ts'
 import { checkInit } from '../../init/content.ts'
 import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
-import { IsolationError, resolveIsolation, type IsolationDefaults } from '../../isolation/profiles.ts'
+import { resolveIsolation, type IsolationDefaults } from '../../isolation/profiles.ts'
 import { validateSleep } from '../../lifecycle/sleep-timing.ts'
 import { resolveDns } from '../../networking/dns-settings.ts'
 import { validateServiceRange, type HostRanges } from '../../networking/service-range.ts'
@@ -33,11 +33,13 @@ export function validateFields({ metadata, spec }: NamedSpec, now: number): void
   if (spec.nodes === 'own' && spec.isolation !== undefined)
     throw new InvalidSpecError(
       'spec.isolation applies only to pods on the host and cannot be used with spec.nodes: own; remove it',
+      { fields: ['isolation', 'nodes'] },
     )
   validateSleep(spec, now)
   if (spec.authentication !== undefined && spec.authenticationFrom !== undefined)
     throw new InvalidSpecError(
       'spec.authentication and spec.authenticationFrom are mutually exclusive; remove one of them',
+      { fields: ['authentication', 'authenticationFrom'] },
     )
 }
 
@@ -47,6 +49,7 @@ export function validatePlacement({ placement }: NamedSpec['spec'], namespaces: 
   if (scope !== undefined && placement !== 'single')
     throw new InvalidSpecError(
       `spec.placement ${placement} creates namespaces on the host, but ${scope.where}; recreate the virtual cluster with placement single`,
+      { fields: ['placement'] },
     )
 }
 
@@ -75,7 +78,7 @@ export function predictSpecProblem(object: NamedSpec, now: number, facts: HostFa
     resolveAuthenticationAndAudit(spec, facts.authentication, resolveIssuer(object))
     return undefined
   } catch (error) {
-    if (![TypeError, IsolationError, InvalidSpecError].some((type) => error instanceof type)) throw error
-    return (error as Error).message
+    if (!(error instanceof TypeError || error instanceof InvalidSpecError)) throw error
+    return error.message
   }
 }

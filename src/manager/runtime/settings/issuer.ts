@@ -2,7 +2,7 @@
 import { checkIssuerUrl } from '../../../apiserver/authn/public-issuer.ts'
 import { SERVICE_ACCOUNT_ISSUER } from '../../../cluster/contract.ts'
 import { hostOf } from '../../../client/url-host.ts'
-import { InvalidSpecError } from '../../api/errors.ts'
+import { InvalidFieldError } from '../../api/errors.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 
 /** Returns the issuer with its variables replaced, or undefined for the default issuer. @throws InvalidSpecError */
@@ -12,7 +12,8 @@ export function resolveIssuer({ spec, metadata }: Pick<VirtualCluster, 'spec' | 
     .replaceAll('{namespace}', metadata.namespace!)
   if (url === undefined || url === SERVICE_ACCOUNT_ISSUER) return undefined
   const problem = /[{}]/.test(url) ? 'its only variables are {name} and {namespace}' : checkIssuerUrl(url)
-  if (problem !== undefined) throw new InvalidSpecError(`spec.serviceAccountIssuer is invalid: ${problem}`)
+  if (problem !== undefined)
+    throw new InvalidFieldError('serviceAccountIssuer', (field) => `${field} is invalid: ${problem}`)
   return url
 }
 

@@ -6,7 +6,7 @@ import { InvalidSpecError } from '../../api/errors.ts'
 import { fingerprintFields, IMMUTABLE_FIELDS, rejectUnknownFields } from '../../api/fields.ts'
 import { getDataVersion, resolveServer, validateMove } from '../../api/kubernetes.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../../api/virtual-cluster.ts'
-import { IsolationError, resolveIsolation } from '../../isolation/profiles.ts'
+import { resolveIsolation } from '../../isolation/profiles.ts'
 import { ConfigReferenceError } from './config-references.ts'
 import type { ReconcileContext, ResolvedSettings, Subject } from '../context.ts'
 import { resolveClusterDns } from './dns.ts'
@@ -26,10 +26,13 @@ function validateSpec({ host, states, now }: ReconcileContext, { object, state, 
   if (running !== undefined && running.immutableFingerprint !== fingerprintFields(spec, IMMUTABLE_FIELDS))
     throw new InvalidSpecError(
       `${IMMUTABLE_FIELDS.map((field) => `spec.${field}`).join(', ')} cannot be changed; restore the previous values, or delete and recreate the virtual cluster`,
+      { fields: IMMUTABLE_FIELDS },
     )
   const { placement = spec.placement } = states.getCreationSettings(object, state.id)
   if (placement !== spec.placement)
-    throw new InvalidSpecError(`spec.placement was ${placement} and cannot be changed; restore the previous value`)
+    throw new InvalidSpecError(`spec.placement was ${placement} and cannot be changed; restore the previous value`, {
+      fields: ['placement'],
+    })
 }
 
 /**
@@ -74,18 +77,14 @@ export function resolveClusterIsolation(
   context: ReconcileContext,
   { spec, metadata }: VirtualCluster,
 ): IsolationPolicy {
-  try {
-    return resolveIsolation(spec.isolation, { namespace: metadata.namespace!, name: metadata.name! }, context.isolation)
-  } catch (error) {
-    throw error instanceof IsolationError ? new InvalidSpecError(error.message) : error
-  }
+  return resolveIsolation(spec.isolation, { namespace: metadata.namespace!, name: metadata.name! }, context.isolation)
 }
 
 export function resolveRules({ syncer }: ReconcileContext, { rules }: VirtualClusterSpec): HostRules {
   try {
     return mergeRules(syncer.rules, rules && checkTenantRules(rules, syncer.rules))
   } catch (error) {
-    throw error instanceof TypeError ? new InvalidSpecError(error.message) : error
+    throw error instanceof TypeError ? new InvalidSpecError(error.message, { fields: ['rules'] }) : error
   }
 }
 
@@ -101,7 +100,10 @@ async function readAuthenticationText(
     return await runtime.references.read(key, owner.namespace, spec.authenticationFrom)
   } catch (error) {
     if (error instanceof ConfigReferenceError)
-      throw new InvalidSpecError(`spec.authenticationFrom: ${error.message}`, { cause: error })
+      throw new InvalidSpecError(`spec.authenticationFrom: ${error.message}`, {
+        cause: error,
+        fields: ['authenticationFrom'],
+      })
     throw error
   } finally {
     trials.beginStep(runtime.id)

@@ -18,6 +18,7 @@ import {
   buildPod,
   buildSecret,
   explainBlockedPod,
+  hasRejectedFlags,
   hasSameSettings,
   hasServer,
   isLost,
@@ -136,7 +137,8 @@ export class HostPods {
     this.#retryLater(settings)
     if (problem === undefined)
       return { pod, condition: ['ControlPlanePod', 'False', 'Starting', `${subject} is starting`] }
-    return { pod, condition: ['ControlPlanePod', 'False', 'Blocked', `${subject} cannot start: ${problem}`] }
+    const condition = ['ControlPlanePod', 'False', 'Blocked', `${subject} cannot start: ${problem}`] as const
+    return { pod, condition, hasRejectedFlags: wanted !== undefined && !isReady(wanted) && hasRejectedFlags(wanted) }
   }
 
   async connect(pod: Pod): Promise<TLSSocket> {

@@ -4,6 +4,7 @@ import { toStateId } from '../../../api/ids.ts'
 import {
   buildPod,
   explainBlockedPod,
+  hasRejectedFlags,
   getOwnContainer,
   hasSameSettings,
   hasServer,
@@ -105,6 +106,16 @@ test('the status of a pod with kube-apiserver is that of its sidecar, or of the 
   const passed = { name: 'check-kube-apiserver', state: { terminated: { exitCode: 0 } } }
   const explain = (state: object) =>
     explainBlockedPod(withInit([passed, { name: 'check-kube-controller-manager', state }]))
+  const isRejected = (name: string, exitCode: number) =>
+    hasRejectedFlags(withInit([passed, { name, state: { terminated: { exitCode } } }]))
+  assert.deepEqual(
+    [
+      isRejected('check-kube-controller-manager', 1),
+      isRejected('check-kube-controller-manager', 255),
+      isRejected('main', 1),
+    ],
+    [true, false, false],
+  )
   assert.equal(explain({ running: {} }), undefined)
   assert.match(explain({ waiting: { reason: 'ErrImagePull', message: 'not found' } })!, /^ErrImagePull: not found/)
   assert.match(

@@ -10,6 +10,7 @@ import { CLUSTER_ANNOTATION } from '../../../networking/host-service-identity.ts
 import { POD_KEYS } from './identity.ts'
 import { addUpstreamContainers } from './upstream-containers.ts'
 import { IDENTITY_DIRECTORY } from '../../remote/protocol.ts'
+import { REJECTED_FLAGS_EXIT_CODE } from '../../../../cluster/startup/errors.ts'
 
 /** The label of the pod and the Secret. The syncer's label would make them objects of the tenant. */
 export const STATE_LABEL = 'tenantry.dev/control-plane-of'
@@ -127,18 +128,29 @@ export function isLost(pod: Pod): boolean {
   return areContainersReady && pod.spec.readinessGates === undefined && findCondition(pod, 'Ready')?.status === 'False'
 }
 
+/** Returns the container for which a pod that is not ready waits, and its last exit. */
+function findAwaitedContainer(pod: Pod) {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {}
+  const unfinished = initContainerStatuses.find(({ state, ready }) => state?.terminated?.exitCode !== 0 && !ready)
+  const { name, state, lastState } = (findSidecar(pod) && unfinished) ?? containerStatuses[0] ?? {}
+  return { name, state, exit: state?.terminated ?? lastState?.terminated, isCheck: name?.startsWith('check-') === true }
+}
+
+/** Whether the check of a program's settings keeps the pod from starting. */
+export function hasRejectedFlags(pod: Pod): boolean {
+  const { exit, isCheck } = findAwaitedContainer(pod)
+  return isCheck && exit?.exitCode === REJECTED_FLAGS_EXIT_CODE && exit.reason !== 'OOMKilled'
+}
+
 /** Returns why a pod that is not ready cannot start, and what to do. Returns undefined during a normal start. */
 export function explainBlockedPod(pod: Pod): string | undefined {
   const scheduled = findCondition(pod, 'PodScheduled')
   if (scheduled?.status === 'False')
     return `no node can run it: ${shorten(scheduled.message)} Add capacity, or lower the requests in spec.controlPlaneResources`
-  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {}
-  const unfinished = initContainerStatuses.find(({ state, ready }) => state?.terminated?.exitCode !== 0 && !ready)
-  const { name, state, lastState } = (findSidecar(pod) && unfinished) ?? containerStatuses[0] ?? {}
-  const exit = state?.terminated ?? lastState?.terminated
+  const { name, state, exit, isCheck } = findAwaitedContainer(pod)
   if (exit?.reason === 'OOMKilled') return 'it ran out of memory. Raise spec.controlPlaneResources.limits.memory'
-  if (exit !== undefined && name?.startsWith('check-') === true)
-    return `its container ${name} exited with code ${exit.exitCode}: ${shorten(exit.message?.trim().split('\n').at(-1))} Check spec.kubernetes`
+  if (exit !== undefined && isCheck)
+    return `its container ${name!} exited with code ${exit.exitCode}: ${shorten(exit.message?.trim().split('\n').at(-1))} Check spec.kubernetes`
   if (exit !== undefined) return `its container exited with code ${exit.exitCode}. See the log of the pod`
   const { reason, message } = state?.waiting ?? {}
   if (STARTING_REASONS.has(reason)) return undefined
