@@ -49,11 +49,17 @@ describe('a manager on SQLite', () => {
     })
   })
 
-  it('blames nobody for SIGKILL, even during the turn of a tenant', async () => {
+  it('names suspects of SIGKILL, but delays no start and gives no strike, even during the turn of a tenant', async () => {
     await manager.failWith(innocent, 'kill')
     await manager.restart()
+    const statuses = await Promise.all(
+      ['guilty', 'innocent'].map(async (name) => (await manager.host.get(name)).status!),
+    )
+    const blamed = statuses.flatMap(({ quarantine }) => quarantine ?? [])
+    assert.notEqual(blamed.length, 0)
+    for (const { strikes, suspicion } of blamed) assert.deepEqual([strikes, suspicion!.delayed], [undefined, false])
     await running(innocent, 2)
-    assert.equal((await manager.host.get('innocent')).status!.quarantine, undefined)
+    await Promise.all(['guilty', 'innocent'].map((name) => liftQuarantine(manager.host, name)))
   })
 
   it('moves the tenant that has crashed it twice to a dedicated control plane', async () => {

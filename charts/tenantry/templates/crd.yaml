@@ -1294,11 +1294,11 @@ spec:
                             description: Why the claim is empty, or the last error of a pending snapshot.
                 quarantine:
                   type: object
-                  description: The exits of a manager for which this virtual cluster is blamed. Remove this field to lift a quarantine.
+                  description: The exits and blocks of a manager for which this virtual cluster is blamed. Remove this field to lift a quarantine.
                   properties:
                     strikes:
                       type: object
-                      description: The exits that the virtual cluster has caused, by a random id. Two within a day quarantine it.
+                      description: The exits and the series of long blocks that the virtual cluster has caused, by a random id. Two within a day quarantine it.
                       additionalProperties:
                         type: object
                         required:
@@ -1309,14 +1309,14 @@ spec:
                           time:
                             type: string
                             format: date-time
-                            description: When the manager exited.
+                            description: When the process exited, or when the last block ended.
                           cause:
                             type: string
                             enum:
                               - Crash
                               - Stall
                               - OutOfMemory
-                            description: Why the manager exited.
+                            description: What the fault was.
                           work:
                             type: string
                             enum:
@@ -1324,6 +1324,12 @@ spec:
                               - Sync
                               - Reconcile
                             description: What ran for the virtual cluster.
+                          worker:
+                            type: string
+                            description: The name of the worker, if the manager has workers.
+                          blocks:
+                            type: integer
+                            description: The number of blocks of over a second, if the process did not exit.
                     suspicion:
                       type: object
                       description: Set while the virtual cluster is one of several that may have caused an exit.
@@ -1334,10 +1340,13 @@ spec:
                         time:
                           type: string
                           format: date-time
-                          description: When the manager exited.
+                          description: When the manager or the worker exited.
                         delayed:
                           type: boolean
-                          description: Whether it starts only after the other suspects were observed.
+                          description: Whether it starts after the other suspects or, if the manager has workers, has a worker to itself.
+                        worker:
+                          type: string
+                          description: The name of the worker, if the manager has workers.
                 backup:
                   type: object
                   description: The last scheduled backup that succeeded. The condition BackedUp reports failures.

@@ -1,23 +1,29 @@
 /**
- * `status.quarantine`: the evidence that a virtual cluster has ended a manager's process, and what follows from it. Pure.
+ * `status.quarantine`: the evidence that a virtual cluster has ended or blocked a manager's process, and what follows from it. Pure.
  * It is in the status because all replicas watch that, and because the owner of a VirtualCluster cannot write it.
  */
 
-/** One exit of a manager that a virtual cluster has caused. */
+/** One exit of a manager or a worker, or one series of long blocks, that a virtual cluster has caused. */
 export interface Strike {
   /** RFC 3339. */
   readonly time: string
   readonly cause: 'Crash' | 'Stall' | 'OutOfMemory'
   /** `Reconcile` is all other work of the manager for the cluster, such as `spec.init`, a fork or a backup. */
   readonly work: 'ControlPlane' | 'Sync' | 'Reconcile'
+  /** The name of the worker, if the manager has workers. */
+  readonly worker?: string
+  /** Set if the process did not exit: the number of blocks of over a second. The cause is `Stall`. */
+  readonly blocks?: number
 }
 
 /** The virtual cluster is one of several that may have caused an exit. */
 export interface Suspicion {
   /** The time of the exit, which also identifies it. RFC 3339. */
   readonly time: string
-  /** Whether the cluster starts only after the other suspects have been observed. */
+  /** Whether the cluster is observed apart from the other suspects: it starts after them, or has a worker to itself. */
   readonly delayed: boolean
+  /** The name of the worker that has exited, if the manager has workers. */
+  readonly worker?: string
 }
 
 export interface QuarantineStatus {
@@ -38,6 +44,13 @@ export type QuarantineLevel = 'none' | 'isolated' | 'unsynced' | 'stopped'
 /** Oldest first. */
 export function listStrikes(status: QuarantineStatus | undefined): Strike[] {
   return Object.values(status?.strikes ?? {}).toSorted((a, b) => Date.parse(a.time) - Date.parse(b.time))
+}
+
+/** Returns the latest strike or the suspicion, whichever is newer. */
+export function findLatestBlame(status: QuarantineStatus | undefined): Strike | Suspicion | undefined {
+  const [strike, suspicion] = [listStrikes(status).at(-1), status?.suspicion]
+  if (strike === undefined || suspicion === undefined) return strike ?? suspicion
+  return Date.parse(suspicion.time) > Date.parse(strike.time) ? suspicion : strike
 }
 
 /** Does not depend on the current time, so a quarantine lasts until its strikes are removed. */
@@ -71,26 +84,33 @@ export function dropExpiredStrikes(status: QuarantineStatus, now: number): Quara
   return recent.length === 0 ? undefined : Object.fromEntries(recent)
 }
 
-const EXIT_TIME = { type: 'string', format: 'date-time', description: 'When the manager exited.' }
+const EXIT_TIME = { type: 'string', format: 'date-time', description: 'When the manager or the worker exited.' }
+const WORKER = { type: 'string', description: 'The name of the worker, if the manager has workers.' }
 
 export const QUARANTINE_SCHEMA = {
   type: 'object',
   description:
-    'The exits of a manager for which this virtual cluster is blamed. Remove this field to lift a quarantine.',
+    'The exits and blocks of a manager for which this virtual cluster is blamed. Remove this field to lift a quarantine.',
   properties: {
     strikes: {
       type: 'object',
-      description: 'The exits that the virtual cluster has caused, by a random id. Two within a day quarantine it.',
+      description:
+        'The exits and the series of long blocks that the virtual cluster has caused, by a random id. Two within a day quarantine it.',
       additionalProperties: {
         type: 'object',
         required: ['time', 'cause', 'work'],
         properties: {
-          time: EXIT_TIME,
-          cause: { type: 'string', enum: ['Crash', 'Stall', 'OutOfMemory'], description: 'Why the manager exited.' },
+          time: { ...EXIT_TIME, description: 'When the process exited, or when the last block ended.' },
+          cause: { type: 'string', enum: ['Crash', 'Stall', 'OutOfMemory'], description: 'What the fault was.' },
           work: {
             type: 'string',
             enum: ['ControlPlane', 'Sync', 'Reconcile'],
             description: 'What ran for the virtual cluster.',
+          },
+          worker: WORKER,
+          blocks: {
+            type: 'integer',
+            description: 'The number of blocks of over a second, if the process did not exit.',
           },
         },
       },
@@ -101,7 +121,12 @@ export const QUARANTINE_SCHEMA = {
       required: ['time', 'delayed'],
       properties: {
         time: EXIT_TIME,
-        delayed: { type: 'boolean', description: 'Whether it starts only after the other suspects were observed.' },
+        delayed: {
+          type: 'boolean',
+          description:
+            'Whether it starts after the other suspects or, if the manager has workers, has a worker to itself.',
+        },
+        worker: WORKER,
       },
     },
   },

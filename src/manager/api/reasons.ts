@@ -37,7 +37,7 @@ export const REASONS = {
     OwnNodes: "Pods run on the virtual cluster's own nodes.",
     Paused: 'Syncing is stopped because `spec.paused` is set.',
     Sleeping: 'Syncing is stopped because of `spec.sleep`.',
-    Quarantined: 'Syncing is stopped because it crashed or stalled the manager.',
+    Quarantined: 'Syncing is stopped because it crashed, stalled or repeatedly blocked the manager.',
     NotRunning: 'Nothing is synced because the control plane does not run. See the condition Ready.',
   },
   SpecValid: {
@@ -104,11 +104,12 @@ export const REASONS = {
     RetentionFailed: 'The backup was stored, but earlier ones were not deleted. The message gives the cause.',
   },
   Quarantined: {
-    Isolated: 'The virtual cluster has crashed or stalled a manager twice, so its control plane is dedicated.',
+    Isolated:
+      'The virtual cluster has crashed, stalled or repeatedly blocked a manager or a worker twice, so its control plane is dedicated.',
     SyncStopped: 'Its syncer was the cause. The control plane is dedicated, and nothing is synced.',
-    Stopped: 'Its reconciliation has ended a manager during the quarantine, so the virtual cluster does not start.',
-    FirstStrike: 'The virtual cluster has crashed or stalled a manager once.',
-    Suspected: 'The virtual cluster is one of several that may have crashed or stalled a manager.',
+    Stopped: 'Its reconciliation has earned a strike during the quarantine, so the virtual cluster does not start.',
+    FirstStrike: 'The virtual cluster has crashed, stalled or repeatedly blocked a manager or a worker once.',
+    Suspected: 'The virtual cluster is one of several that may have ended a manager or a worker.',
   },
   ControlPlanePod: {
     Running: 'The dedicated control plane runs in the pod that the message names.',
@@ -206,7 +207,7 @@ export const EVENT_REASONS = {
   AddressChanged: 'A deleted host Service of the control plane was recreated at another address.',
   Quarantined: 'The virtual cluster was quarantined, or its sync was stopped. See the condition Quarantined.',
   'FirstStrike, Suspected':
-    'The virtual cluster has or may have crashed or stalled a manager. See the condition Quarantined.',
+    'The virtual cluster has or may have ended or blocked a manager or a worker. See the condition Quarantined.',
   QuarantineLifted: 'The host administrator has lifted the quarantine.',
   ServiceNotShared:
     'An entry of `hostServices` or `publishedServices` is not in effect. See the condition ServicesShared.',

@@ -1,13 +1,8 @@
 /** The conditions that follow from `status.quarantine`. Pure. */
-import { getQuarantineLevel, isSyncStopped, listStrikes, type Strike } from '../api/quarantine.ts'
+import { getQuarantineLevel, isSyncStopped, listStrikes, type Strike, type Suspicion } from '../api/quarantine.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 
-const CAUSES: Record<Strike['cause'], string> = {
-  Crash: 'crashed the manager',
-  Stall: 'stalled the manager',
-  OutOfMemory: "exhausted the manager's memory",
-}
 const WORK: Record<Strike['work'], string> = {
   ControlPlane: 'control plane',
   Sync: 'syncer',
@@ -37,15 +32,30 @@ export function describeQuarantine({ metadata, status }: VirtualCluster): Condit
   if (status?.quarantine === undefined) return undefined
   const level = getQuarantineLevel(status.quarantine)
   const latest = listStrikes(status.quarantine).at(-1)
-  if (latest === undefined) {
-    const time = status.quarantine.suspicion?.time
-    const message = `a manager exited at ${time} for an unknown cause, and this virtual cluster had been active in it; the suspicion ends by itself if the manager keeps running`
-    return time === undefined ? undefined : ['Quarantined', 'False', 'Suspected', message]
-  }
-  const what = `the virtual cluster's ${WORK[latest.work]} ${CAUSES[latest.cause]} at ${latest.time}`
+  const { suspicion } = status.quarantine
+  if (latest === undefined) return suspicion && ['Quarantined', 'False', 'Suspected', describeSuspicion(suspicion)]
+  const what = `the virtual cluster's ${WORK[latest.work]} ${describeFault(latest)} at ${latest.time}`
+  const isSuspectedAgain = suspicion !== undefined && Date.parse(suspicion.time) > Date.parse(latest.time)
+  const since = isSuspectedAgain ? `; since then, ${describeExit(suspicion)}` : ''
   if (level === 'none')
-    return ['Quarantined', 'False', 'FirstStrike', `${what}; a second strike within a day quarantines it`]
+    return ['Quarantined', 'False', 'FirstStrike', `${what}; a second strike within a day quarantines it${since}`]
   const lift = `the host administrator lifts the quarantine with: kubectl patch virtualcluster ${metadata.name!} -n ${metadata.namespace!} --subresource status --type merge -p '{"status":{"quarantine":null}}'`
   const [reason, effect] = EFFECTS[level]
-  return ['Quarantined', 'True', reason, `${what}, not for the first time, so ${effect}; ${lift}`]
+  return ['Quarantined', 'True', reason, `${what}, not for the first time, so ${effect}${since}; ${lift}`]
+}
+
+function describeFault({ cause, worker, blocks }: Strike): string {
+  const process = worker === undefined ? 'the manager' : `the worker ${worker}`
+  if (blocks !== undefined) return `blocked ${process} ${blocks} times for over a second, most recently`
+  if (cause === 'OutOfMemory')
+    return `exhausted ${worker === undefined ? "the manager's memory" : `the memory of ${process}`}`
+  return `${cause === 'Crash' ? 'crashed' : 'stalled'} ${process}`
+}
+
+const describeExit = ({ time, worker }: Suspicion): string =>
+  `${worker === undefined ? 'a manager' : `the worker ${worker}`} exited at ${time} without a known culprit, and this virtual cluster was among the most active in it`
+
+function describeSuspicion(suspicion: Suspicion): string {
+  const end = suspicion.worker === undefined ? 'if the manager keeps running' : 'within an hour'
+  return `${describeExit(suspicion)}; the suspicion ends by itself ${end}`
 }

@@ -1,11 +1,17 @@
-/** The metrics of virtual clusters that have strikes. They are read at each scrape. */
+/** The metrics of virtual clusters that have strikes or are suspects. They are read at each scrape. */
 import type { Registry } from '../../apiserver/metrics/registry.ts'
 import type { BlamedCluster } from './trials.ts'
 
-export function registerQuarantineMetrics(registry: Registry, listBlamed: () => Iterable<BlamedCluster>): void {
+const RECENT_MS = 3_600_000
+
+export function registerQuarantineMetrics(
+  registry: Registry,
+  listBlamed: () => Iterable<BlamedCluster>,
+  now: () => number = Date.now,
+): void {
   const register = (name: string, help: string, read: (cluster: BlamedCluster) => number): void =>
     registry.addListedGauge({ name, help, labels: ['virtual_cluster'] }, () =>
-      Array.from(listBlamed(), (cluster) => [[cluster.name], read(cluster)]),
+      [...listBlamed()].filter(({ strikes }) => strikes > 0).map((cluster) => [[cluster.name], read(cluster)]),
     )
   register(
     'tenantry_quarantined',
@@ -14,7 +20,14 @@ export function registerQuarantineMetrics(registry: Registry, listBlamed: () => 
   )
   register(
     'tenantry_quarantine_strikes',
-    'Exits of a manager that the virtual cluster has caused.',
+    'Exits of a manager or a worker, and series of long blocks, that the virtual cluster has caused.',
     ({ strikes }) => strikes,
+  )
+  const help =
+    '1 while the virtual cluster is a suspect, and for an hour after a strike. The label `worker` names the worker that was affected, and is empty without workers.'
+  registry.addListedGauge({ name: 'tenantry_suspected', help, labels: ['virtual_cluster', 'worker'] }, () =>
+    [...listBlamed()]
+      .filter(({ latest }) => now() - Date.parse(latest.time) <= RECENT_MS)
+      .map(({ name, latest }) => [[name, latest.worker ?? ''], 1]),
   )
 }

@@ -2,7 +2,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { Connection } from '../../client/connection.ts'
 import type { Strike } from '../api/quarantine.ts'
-import type { WatchedCluster } from './blame.ts'
+import type { Culprit, WatchedCluster } from './evidence.ts'
 
 /** Indexes into `WatchdogData.cells`. */
 export const CELL = {
@@ -14,7 +14,17 @@ export const CELL = {
   pinged: 2,
   /** 1 once the watchdog has reported an uncaught error. */
   reported: 3,
+  /** A value of `FILE_STATE`. */
+  file: 4,
+  /** In a worker: the memory that the supervisor has granted, in MiB. */
+  grantMib: 5,
 } as const
+
+/** The lock of the evidence file. Nothing is written once it is closed. */
+export const FILE_STATE = { open: 0, writing: 1, closed: 2 } as const
+
+/** The CPU time above which a block of the event loop is recorded. */
+export const MIN_BLOCK_MS = 1000
 
 export const NOBODY = 0
 /** The continuations of several clusters interleave in the current callback. */
@@ -34,13 +44,25 @@ export interface WatchdogData {
   readonly turns: Float64Array<SharedArrayBuffer>
   readonly messages: MessagePort
   readonly connection: Connection
-  readonly findingsFile: string
+  readonly evidenceFile: string
+  /** The name of the worker, if the process is one. */
+  readonly worker: string | undefined
   /** The main thread's CPU time after which a blocked event loop counts as stalled. */
   readonly stallMs: number
-  /** The lower of the limits of the heap and of the process. */
+  readonly heapLimitBytes: number
+  /** The limit of the process. A worker ends earlier, when it exceeds its grant. */
   readonly memoryLimitBytes: number
 }
 
 export type WatchdogMessage =
   | { readonly type: 'cluster'; readonly slot: number; readonly cluster: WatchedCluster | undefined }
   | { readonly type: 'crash' }
+
+/** A long block of the event loop that has ended. The watchdog sends it with its next ping. */
+export interface Block {
+  readonly cpuMs: number
+  /** The cluster in whose turns that time has passed. */
+  readonly culprit?: Culprit
+  /** Without a culprit: the cluster that has had the latest turn. */
+  readonly suspect?: WatchedCluster | undefined
+}

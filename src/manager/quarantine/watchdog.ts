@@ -1,6 +1,8 @@
-/** The main thread's side of the watchdog: it publishes whose turn it is, and holds a crash until worker.ts has reported it. */
+/**
+ * The main thread's side of the watchdog: it publishes whose turn it is, holds a crash until worker.ts has recorded it, and
+ * reports the clusters that block the event loop repeatedly.
+ */
 import { totalmem } from 'node:os'
-import { join } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
 import { MessageChannel, Worker, type MessagePort } from 'node:worker_threads'
 import type { Connection } from '../../client/connection.ts'
@@ -9,23 +11,32 @@ import { retryTransient } from '../../client/retry.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { ownFile } from '../../machinery/own-file.ts'
-import type { WatchedCluster } from './blame.ts'
-import { FINDINGS_FILE, loadFindings, removeFindings, reportFindings } from './findings.ts'
+import { blameEarlierExits } from './exits.ts'
+import { giveStrike, nameBlamed, type Finding } from './blame.ts'
+import { BlockCounter } from './blocks.ts'
+import { CollectionMeter } from './collection-meter.ts'
+import { getEvidenceFile, removeEvidence, type WatchedCluster } from './evidence.ts'
+import { reportFindings } from './findings.ts'
 import {
   CELL,
   encodeTurn,
+  FILE_STATE,
   getSlot,
+  MIN_BLOCK_MS,
   NOBODY,
   SEVERAL,
   SLOT_COUNT,
+  type Block,
   type WatchdogData,
   type WatchdogMessage,
 } from './protocol.ts'
 
 /** A stall is reported before the other replicas take over, so that they know of the strike. */
 const STALL_SHARE_OF_LEASE = 0.6
+/** Also the limit in a worker, whose exit costs little. */
 const MIN_STALL_MS = 3000
 const CRASH_REPORT_TIMEOUT_MS = 10_000
+const SAVE_TIMEOUT_MS = 1000
 const RESOLVED = Promise.resolve()
 
 export interface WatchdogOptions {
@@ -35,6 +46,8 @@ export interface WatchdogOptions {
   readonly log: Log
   /** Returns the id under which a state's control plane takes its turns. Its syncer uses the state id. */
   toControlPlaneId(stateId: string): string
+  /** Set in a worker process, whose supervisor blames its exits. */
+  readonly worker?: { readonly name: string; getGrantBytes(): number } | undefined
 }
 
 export class Watchdog {
@@ -47,6 +60,8 @@ export class Watchdog {
   /** By slot. Slot 0 is not used. */
   readonly #clusters: (WatchedCluster | undefined)[] = [undefined]
   readonly #freeSlots: number[] = []
+  readonly #blocks = new BlockCounter()
+  readonly #collections = new CollectionMeter()
   #turn = NOBODY
   /** Undefined unless the watchdog is started. */
   #stallMs: number | undefined
@@ -55,28 +70,38 @@ export class Watchdog {
 
   constructor(options: WatchdogOptions) {
     this.#options = options
-    this.#file = join(options.dataDir, FINDINGS_FILE)
+    this.#file = getEvidenceFile(options.dataDir, options.worker?.name)
   }
 
-  /** Reports what the previous process in the data directory could not. Call it before reading the VirtualClusters. */
+  /** Reports the exit of the previous manager in the data directory. Call it before reading the VirtualClusters. */
   async start(leaseDurationMs: number): Promise<void> {
-    const { host, log } = this.#options
-    try {
-      const findings = loadFindings(this.#file)
-      await retryTransient(() => reportFindings(host, findings))
-    } catch (error) {
-      log.warn('cannot report which virtual cluster ended the previous process', { error: String(error) })
+    const { dataDir, log, worker } = this.#options
+    const findings = worker === undefined ? blameEarlierExits(dataDir, Date.now(), log) : []
+    if (findings.length > 0) {
+      log.warn('the previous manager did not stop cleanly', nameBlamed(findings))
+      await this.#report(findings)
     }
-    removeFindings(this.#file)
-    this.#stallMs = Math.max(MIN_STALL_MS, STALL_SHARE_OF_LEASE * leaseDurationMs)
+    this.#stallMs = Math.max(MIN_STALL_MS, worker === undefined ? STALL_SHARE_OF_LEASE * leaseDurationMs : 0)
   }
 
   async stop(): Promise<void> {
     this.#stallMs = undefined
     process.off('uncaughtExceptionMonitor', this.#reportCrash)
     if (this.#thread === undefined) return
+    this.#collections.stop()
+    this.discardEvidence()
     await this.#thread.worker.terminate()
-    removeFindings(this.#file)
+    // A slow disk may have outlasted the wait for the lock.
+    removeEvidence(this.#file)
+  }
+
+  /** Ensures that no cluster is blamed for the exit of this process. */
+  discardEvidence(): void {
+    const { open, writing, closed } = FILE_STATE
+    if (Atomics.compareExchange(this.#cells, CELL.file, open, closed) === writing)
+      Atomics.wait(this.#cells, CELL.file, writing, SAVE_TIMEOUT_MS)
+    Atomics.store(this.#cells, CELL.file, closed)
+    removeEvidence(this.#file)
   }
 
   /** Sets what a report says about a state's cluster. Undefined ends the attribution of its turns. */
@@ -85,6 +110,7 @@ export class Watchdog {
     if (this.#stallMs === undefined || (code === undefined && cluster === undefined)) return
     const slot = code === undefined ? (this.#freeSlots.pop() ?? this.#clusters.length) : getSlot(code)
     if (slot >= SLOT_COUNT || equalJson(this.#clusters[slot], cluster)) return
+    if (cluster === undefined) this.#blocks.forget(this.#clusters[slot]!.uid)
     this.#clusters[slot] = cluster
     const controlPlaneId = this.#options.toControlPlaneId(stateId)
     if (cluster === undefined) {
@@ -126,8 +152,55 @@ export class Watchdog {
     Atomics.wait(this.#cells, CELL.reported, 0, CRASH_REPORT_TIMEOUT_MS)
   }
 
+  readonly #answerPing = (block: Block | undefined): void => {
+    this.#publishGrant()
+    Atomics.store(this.#cells, CELL.pinged, 0)
+    // A full heap is collected in the turn of any cluster.
+    const collectedMs = this.#collections.readRecentMs()
+    if (block !== undefined && block.cpuMs - collectedMs > MIN_BLOCK_MS)
+      this.#countBlock({ ...block, cpuMs: block.cpuMs - collectedMs })
+  }
+
+  #countBlock({ cpuMs, culprit, suspect }: Block): void {
+    const { log, worker } = this.#options
+    const blocks = culprit && this.#blocks.add(culprit.cluster.uid, cpuMs, performance.now())
+    const format = (cluster: WatchedCluster | undefined) => cluster && `${cluster.namespace}/${cluster.name}`
+    const fields = { milliseconds: Math.round(cpuMs), cluster: format(culprit?.cluster), suspect: format(suspect) }
+    log.warn('the event loop was blocked for over a second', fields)
+    if (culprit === undefined || blocks === undefined) return
+    const strike = {
+      time: new Date().toISOString(),
+      cause: 'Stall',
+      blocks,
+      ...(worker && { worker: worker.name }),
+    } as const
+    const findings = [giveStrike(culprit, crypto.randomUUID(), strike)]
+    log.error('a virtual cluster has blocked the event loop repeatedly', nameBlamed(findings))
+    void this.#report(findings)
+  }
+
+  /** Never rejects. */
+  async #report(findings: readonly Finding[]): Promise<void> {
+    const { host, log } = this.#options
+    try {
+      await retryTransient(() => reportFindings(host, findings))
+    } catch (error) {
+      log.warn('cannot report the blamed virtual clusters to the host', {
+        ...nameBlamed(findings),
+        error: String(error),
+      })
+    }
+  }
+
+  #publishGrant(): void {
+    const { worker } = this.#options
+    if (worker !== undefined) Atomics.store(this.#cells, CELL.grantMib, Math.ceil(worker.getGrantBytes() / 2 ** 20))
+  }
+
   #wake(): void {
-    if (Atomics.exchange(this.#cells, CELL.parked, 0) === 1) Atomics.notify(this.#cells, CELL.parked)
+    if (Atomics.exchange(this.#cells, CELL.parked, 0) === 0) return
+    this.#publishGrant()
+    Atomics.notify(this.#cells, CELL.parked)
   }
 
   #send(message: WatchdogMessage): void {
@@ -143,17 +216,17 @@ export class Watchdog {
       turns: this.#turns,
       messages,
       connection,
-      findingsFile: this.#file,
+      evidenceFile: this.#file,
+      worker: this.#options.worker?.name,
       stallMs: this.#stallMs!,
-      memoryLimitBytes: Math.min(
-        getHeapStatistics().heap_size_limit,
-        process.constrainedMemory() || Infinity,
-        totalmem(),
-      ),
+      heapLimitBytes: getHeapStatistics().heap_size_limit,
+      memoryLimitBytes: Math.min(process.constrainedMemory() || Infinity, totalmem()),
     }
+    this.#publishGrant()
+    this.#collections.start()
     const file = ownFile(import.meta.url, 'manager/quarantine/worker')
     const worker = new Worker(file, { name: 'watchdog', execArgv: [], workerData, transferList: [messages] })
-    worker.on('message', () => Atomics.store(this.#cells, CELL.pinged, 0))
+    worker.on('message', this.#answerPing)
     worker.on('error', (error) => {
       process.off('uncaughtExceptionMonitor', this.#reportCrash)
       log.error('the watchdog has failed, so no virtual cluster can be quarantined', { error: String(error) })

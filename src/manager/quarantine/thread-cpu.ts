@@ -1,0 +1,18 @@
+/** Reads the CPU time of the main thread. Wall time would also count a stopped process, a suspended machine and an overloaded CPU. */
+import { readFileSync } from 'node:fs'
+
+/** Linux reports CPU time in hundredths of a second on every architecture. */
+const MS_PER_CLOCK_TICK = 10
+
+/** Can be called on any thread. Without /proc, it returns the CPU time of the whole process. */
+export function readMainThreadCpuMs(): number {
+  try {
+    const stat = readFileSync(`/proc/self/task/${process.pid}/stat`, 'latin1')
+    // The fields after the command's name start with the third, and utime and stime are the 14th and the 15th.
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+    return (Number(fields[11]) + Number(fields[12])) * MS_PER_CLOCK_TICK
+  } catch {
+    const { user, system } = process.cpuUsage()
+    return (user + system) / 1000
+  }
+}
