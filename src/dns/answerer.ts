@@ -14,6 +14,7 @@ import { ClusterView } from './view.ts'
 import { FLAG } from './wire.ts'
 import type { BlockedZones } from './blocked-zones.ts'
 import { Zone, type Answer } from './zone.ts'
+import { runWithBudget, WorkBudget, WorkBudgetError } from '../machinery/work-budget.ts'
 
 /** State shared by all clusters in the process. */
 export interface SharedState {
@@ -37,10 +38,14 @@ const SYNC_TIMEOUT_MS = 4000
 /** `undefined` drops the query because the cluster exceeded its upstream rate limit. The client retries later. */
 type LookupResult = CacheEntry | undefined
 
+/** A query is cheap to send, so it gets about 50 ms. That reads 100,000 endpoints. */
+export const MAX_QUERY_STEPS = 2_000_000
+
 export class Answerer {
   readonly #source: ZoneSource
   readonly #shared: SharedState
   readonly #zone: Zone
+  #hasExceededBudget = false
   readonly #hosts: StaticHosts | undefined
   readonly #upstreams: Upstreams | undefined
   readonly #cache: CachePartition
@@ -98,7 +103,7 @@ export class Answerer {
       if (this.#closed) throw new Error('the DNS server is closed')
       const view = (this.#view ??= new ClusterView(this.#source.open(), this.#shared.now, this.#source.hostNameOf))
       const { revision } = view
-      const answer = this.#zone.answer(query, view)
+      const answer = runWithBudget(new WorkBudget('the query', MAX_QUERY_STEPS), () => this.#zone.answer(query, view))
       if (answer === undefined) return this.#forward(query, now)
       if (answer.externalTarget !== undefined)
         return this.#deduplicate(key, () => this.#resolveExternalTarget(query, answer, revision))
@@ -232,7 +237,9 @@ export class Answerer {
 
   #fail(query: Query, error: unknown): CacheEntry {
     // A line for each query would let a tenant flood the log.
-    if (!(error instanceof ZoneMissingError))
+    const isRepeated = error instanceof WorkBudgetError && this.#hasExceededBudget
+    this.#hasExceededBudget ||= error instanceof WorkBudgetError
+    if (!(error instanceof ZoneMissingError) && !isRepeated)
       this.#shared.log.warn('cannot answer a DNS query', { cluster: this.#source.id, error: String(error) })
     return { reply: encode(query, { code: CODE.FAILURE, answers: [] }) }
   }

@@ -14,6 +14,15 @@ import {
 import { canonicalizeAddress } from './reverse.ts'
 
 export const SERVICE_NAME_LABEL = 'kubernetes.io/service-name'
+/**
+ * Four for each of the 1,000 endpoints that a slice may have. Kubernetes accepts 100 but gives meaning only to the first, and
+ * indexing that many would stall DNS for all tenants.
+ */
+export const MAX_SLICE_ADDRESSES = 4000
+
+/** Returns the number of addresses that each endpoint of a slice keeps. */
+export const getAddressShare = (endpoints: number): number => Math.max(1, Math.floor(MAX_SLICE_ADDRESSES / endpoints))
+
 const ADDRESS = 'address'
 const SERVICE = 'service'
 const HOST_NAME = 'host-name'
@@ -81,7 +90,7 @@ export class ClusterView implements ZoneView {
 
   slicesAt(address: string): readonly ZoneSlice[] {
     requireSynced(this.#slices).addIndex(ADDRESS, ({ endpoints }) =>
-      addresses((endpoints ?? []).flatMap((endpoint) => endpoint.addresses ?? [])),
+      addresses((endpoints ?? []).flatMap((one, _, all) => one.addresses?.slice(0, getAddressShare(all.length)) ?? [])),
     )
     return this.#slices.byIndex(ADDRESS, address)
   }

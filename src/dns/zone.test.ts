@@ -9,6 +9,8 @@ import { render } from './reply.ts'
 import { buildQuery, formatMessage } from './message-fixture.ts'
 import { ClusterView } from './view.ts'
 import { Zone } from './zone.ts'
+import { runWithBudget, WorkBudget } from '../machinery/work-budget.ts'
+import { MAX_QUERY_STEPS } from './answerer.ts'
 
 let cluster: ZoneCluster
 let view: ClusterView
@@ -215,4 +217,20 @@ test('Zone matches whole labels, not string suffixes', () => {
   const name = Buffer.concat([Buffer.from([label.length]), label, Buffer.from('\u0005local\u0000')])
   const query = readQuery(Buffer.concat([queryBytes.subarray(0, 12), name, queryBytes.subarray(-4)])) as Query
   assert.equal(new Zone().answer(query, view), undefined)
+})
+
+test('Zone charges the product of the endpoints and the ports of a Service to the budget of the query', async () => {
+  await cluster.service('wide', { clusterIP: 'None', ports: [http] })
+  const ports = Array.from({ length: 1000 }, (_, i) => ({ name: `p${i}`, port: 80, protocol: 'TCP' }))
+  await cluster.slice(
+    'wide',
+    Array.from({ length: 1000 }, (_, i) => `same=10.4.${i >> 8}.${i & 255}`),
+    ports,
+  )
+  const resolve = (type: string) =>
+    runWithBudget(new WorkBudget('the query', MAX_QUERY_STEPS), () =>
+      resolveText('wide.default.svc.cluster.local', type),
+    )
+  assert.match(resolve('A'), /10\.4\.0\.1/)
+  assert.throws(() => resolve('SRV'), /reading the ports and endpoints of a Service/)
 })

@@ -17,6 +17,12 @@ import {
   type SoaRecord,
 } from './record.ts'
 import { parseDashedLabel, parseReverseName, canonicalizeAddress, toDashedLabel } from './reverse.ts'
+import { chargeWork, type Cost } from '../machinery/work-budget.ts'
+
+const LOOKUP_COST: Cost = {
+  cause: 'reading the ports and endpoints of a Service',
+  fix: 'give the Service fewer EndpointSlices, ports or addresses',
+}
 
 export interface Question {
   readonly name: Name
@@ -40,6 +46,9 @@ const VERSION_TTL_SECONDS = 28_800
 const MAX_CNAME_CHAIN = 10
 /** No message can hold more records than this. */
 const MAX_RECORDS = 4096
+/** The steps for comparing a name, or for parsing an address. */
+const ENTRY_STEPS = 10
+const ADDRESS_STEPS = 50
 
 /** An address that a name resolves to. */
 interface ResolvedAddress {
@@ -232,10 +241,12 @@ export class Zone {
       return selectPorts(ports, '', stripUnderscore(endpoint))?.some((each) => each.name) ? EMPTY : undefined
     const places: ResolvedAddress[] = []
     for (const slice of view.slices(namespace, name)) {
+      chargeWork(ENTRY_STEPS * (1 + (slice.ports?.length ?? 0) + (slice.endpoints?.length ?? 0)), LOOKUP_COST)
       const selected = selectPorts(slice.ports ?? [], port, protocol)
       if (selected === undefined) continue
       for (const { addresses: each = [], hostname, conditions } of slice.endpoints ?? []) {
         if (conditions?.ready === false) continue
+        chargeWork(ENTRY_STEPS * each.length, LOOKUP_COST)
         for (const address of each) {
           const label = () => hostname ?? toDashedLabel(address)
           if (endpoint !== '' && label().toLowerCase() !== endpoint) continue
@@ -301,12 +312,12 @@ export class Zone {
     for (const { address, host: hostOf, ports } of places) {
       const host = hostOf()
       if (host.length > MAX_NAME_BYTES || answers.size >= MAX_RECORDS) continue
-      for (const { port } of ports) {
-        if (port === undefined) continue
-        answers.set(host + port, { name, type: TYPE.SRV, ttl: this.#ttl, weight, port, target: host })
-        const record = this.#address(host, address)
-        if (record !== undefined) additional.set(host + address, record)
-      }
+      chargeWork(ENTRY_STEPS * ports.length, LOOKUP_COST)
+      for (const { port } of ports)
+        if (port !== undefined)
+          answers.set(host + port, { name, type: TYPE.SRV, ttl: this.#ttl, weight, port, target: host })
+      const record = ports.some(({ port }) => port !== undefined) ? this.#address(host, address) : undefined
+      if (record !== undefined) additional.set(host + address, record)
     }
     return { code: CODE.OK, answers: [...answers.values()], additional: [...additional.values()] }
   }
@@ -331,6 +342,7 @@ export class Zone {
     } else {
       for (const { metadata, endpoints } of view.slicesAt(address)) {
         const host = this.#serviceName(metadata.namespace!, metadata.labels?.['kubernetes.io/service-name'] ?? '')
+        for (const { addresses = [] } of endpoints ?? []) chargeWork(ADDRESS_STEPS * addresses.length, LOOKUP_COST)
         for (const { addresses = [], hostname, conditions } of endpoints ?? [])
           if (conditions?.ready !== false && addresses.some((each) => canonicalizeAddress(each) === address))
             targets.add(encodeLabel(hostname ?? toDashedLabel(address)) + host)

@@ -4,7 +4,7 @@ import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { ZonePod, ZonePort, ZoneService, ZoneSlice } from '../contract.ts'
-import { listPodAddresses, SERVICE_NAME_LABEL } from '../view.ts'
+import { listPodAddresses, SERVICE_NAME_LABEL, getAddressShare } from '../view.ts'
 import {
   parseRecordKey,
   toRecordKey,
@@ -13,12 +13,6 @@ import {
   type ZoneContent,
   type ZoneRecord,
 } from './protocol.ts'
-
-/**
- * Four for each of the 1,000 endpoints that a slice may have. Kubernetes accepts 100 but gives meaning only to the first, and
- * indexing that many would stall a DNS pod for all tenants.
- */
-export const MAX_SLICE_ADDRESSES = 4000
 
 export class ClusterContent implements ZoneContent {
   readonly #informers: ReadonlyMap<RecordKind, Informer>
@@ -103,6 +97,6 @@ const reducePort = ({ name, port, protocol }: ZonePort): object => ({ name, port
 /** Keeps the ready endpoints. The first address of each always fits. */
 function reduceEndpoints(endpoints: ZoneSlice['endpoints']): object[] {
   const ready = (endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false)
-  const maxAddresses = Math.floor(MAX_SLICE_ADDRESSES / ready.length)
+  const maxAddresses = getAddressShare(ready.length)
   return ready.map(({ addresses, hostname }) => ({ addresses: addresses?.slice(0, maxAddresses), hostname }))
 }

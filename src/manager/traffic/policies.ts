@@ -2,7 +2,7 @@
 import { equalJson } from '../../machinery/equality.ts'
 import { toHostCidr } from '../../machinery/ip.ts'
 import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
-import type { Peer, PolicySpec } from '../../syncer/policy/network-isolation.ts'
+import type { Peer, PolicySpec, Port } from '../../syncer/policy/network-isolation.ts'
 import { isInIpBlock, MANAGER_PODS } from '../../syncer/resources/network-policy.ts'
 
 /**
@@ -23,23 +23,32 @@ export function allowActivator(
   return { ...isolation, networkPolicy: { ...networkPolicy, egress: [...(networkPolicy.egress ?? []), rule] } }
 }
 
+interface ManagerPorts {
+  readonly addresses: readonly string[]
+  /** The first and the last port of each range. */
+  readonly ranges: readonly (readonly [number, number])[]
+}
+
+/** Cached, because a policy can have many address ranges, and each port of each Service is checked against it. */
+const managerPorts = new WeakMap<PolicySpec, ManagerPorts>()
+
 /** Whether a NetworkPolicy on the host lets its pods connect to a port of the manager. */
-export function allowsEgressToManager(
-  { egress = [] }: PolicySpec,
-  addresses: readonly string[],
-  port: number,
-): boolean {
+export function allowsEgressToManager(spec: PolicySpec, addresses: readonly string[], port: number): boolean {
+  let known = managerPorts.get(spec)
+  if (known?.addresses !== addresses)
+    managerPorts.set(spec, (known = { addresses, ranges: listManagerPorts(spec, addresses) }))
+  return known.ranges.some(([first, last]) => first <= port && port <= last)
+}
+
+function listManagerPorts({ egress = [] }: PolicySpec, addresses: readonly string[]): ManagerPorts['ranges'] {
   const isManager = ({ ipBlock, podSelector }: Peer): boolean =>
     ipBlock === undefined
       ? equalJson(podSelector, MANAGER_PODS.podSelector)
       : addresses.some((address) => isInIpBlock(address, ipBlock))
-  return egress.some(
-    ({ to = [], ports = [] }) =>
-      (to.length === 0 || to.some(isManager)) &&
-      (ports.length === 0 ||
-        ports.some(({ protocol = 'TCP', port: first, endPort }) => {
-          if (protocol !== 'TCP' || typeof first === 'string') return false
-          return first === undefined || (first <= port && port <= (endPort ?? first))
-        })),
-  )
+  return egress
+    .filter(({ to = [] }) => to.length === 0 || to.some(isManager))
+    .flatMap(({ ports = [] }): readonly Port[] => (ports.length === 0 ? [{}] : ports))
+    .flatMap(({ protocol = 'TCP', port, endPort }) =>
+      protocol !== 'TCP' || typeof port === 'string' ? [] : [[port ?? 0, endPort ?? port ?? Infinity] as const],
+    )
 }
