@@ -198,3 +198,27 @@ test('limits apply in every namespace and supply defaults for pods', async () =>
     /maximum memory usage per Container is 1Gi, but limit is 2Gi/,
   )
 })
+
+test('the Secrets and ConfigMaps that the syncer creates for a pod share the quota with those of the tenant', async () => {
+  const { cluster, ledger } = await limited({ quota: { secrets: '3', 'count/configmaps': '1' } })
+  const mounting = (...sources: object[]): object =>
+    requesting('1', { volumes: [{ name: 'v', projected: { sources } }] })
+  const token = (audience: string, expirationSeconds = 3607) => ({
+    serviceAccountToken: { path: audience, audience, expirationSeconds },
+  })
+  const createSecret = (name: string) => cluster.create('v1/secrets', { metadata: { name, namespace: 'a' } })
+  await createSecret('one')
+  await cluster.create(
+    'v1/pods',
+    pod('shared', 'a', mounting(token('x'), token('y'), { clusterTrustBundle: { name: 'ca', path: 'ca' } })),
+  )
+  await cluster.create('v1/pods', pod('ordinary', 'a', mounting(token('mesh', 43_200))))
+  assert.deepEqual(ledger.used, { secrets: '3', 'count/configmaps': '1' })
+  const exceeded = /exceeded quota: tenantry, requested: secrets=1, used: secrets=3, limited: secrets=3/
+  assert.match(await captureStatusError(createSecret('two')), exceeded)
+  assert.match(await captureStatusError(cluster.create('v1/pods', pod('more', 'b', mounting(token('z'))))), exceeded)
+  await cluster.api.patch(call, cluster.target('v1/pods', 'a', 'shared', 'status'), 'merge', {
+    status: { phase: 'Succeeded' },
+  })
+  assert.deepEqual(ledger.used, { secrets: '1', 'count/configmaps': '0' })
+})

@@ -7,8 +7,15 @@ import { evaluatorFor, type Evaluator } from '../../machinery/quota/usage.ts'
 import type { Container, PodSpec } from '../../machinery/types/generated/kinds.ts'
 import { runsOnOwnNodes } from '../mixed-nodes.ts'
 import type { ClusterQuota } from './contract.ts'
+import { withProjectedObjects } from './projected.ts'
 
 const NOTHING: Quantities = new Map()
+
+/** Counts an object with the objects that the syncer creates for it. The syncer itself counts those on the host. */
+export function createAdmissionEvaluator(...args: Parameters<typeof createEvaluator>): Evaluator | undefined {
+  const evaluator = createEvaluator(...args)
+  return evaluator?.covers('pods') === true ? withProjectedObjects(evaluator) : evaluator
+}
 
 /**
  * Pod overhead comes from the host's RuntimeClass, not from the cluster's own class of that name.

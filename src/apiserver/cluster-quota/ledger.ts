@@ -8,9 +8,10 @@ import type { Range } from '../../store/contract.ts'
 import type { AdmissionRequest } from '../admission/contract.ts'
 import { isApiResourceName, prefixOf } from '../registry/key.ts'
 import { CLUSTER_QUOTA_NAME, type ClusterQuota, type Amounts } from './contract.ts'
-import { createEvaluator } from './evaluator.ts'
+import { createAdmissionEvaluator } from './evaluator.ts'
 import { addRetainedUsage, findRetainable } from './retained.ts'
 import { ANY_TIME, UsageCounter } from './usage-counter.ts'
+import { addQuantities, type Quantity } from '../../machinery/quantity.ts'
 
 export class QuotaLedger {
   readonly #range: Range
@@ -54,7 +55,7 @@ export class QuotaLedger {
     const counted = names.flatMap((name) => countedBy(name) ?? []).filter(isApiResourceName)
     for (const { group, resource } of [...MEASURED, ...counted]) {
       const prefix = prefixOf(group, resource)
-      const evaluator = createEvaluator(quota, { group, resource }, this.#mixed)
+      const evaluator = createAdmissionEvaluator(quota, { group, resource }, this.#mixed)
       const own = names.filter((name) => evaluator?.covers(name) === true)
       if (evaluator === undefined || own.length === 0 || this.#tallies.has(prefix)) continue
       const inFlight = open.get(prefix) ?? []
@@ -72,7 +73,16 @@ export class QuotaLedger {
 
   /** Returns a promise while existing objects are still being counted. A write must await it before it is checked. */
   counted({ resource }: Pick<AdmissionRequest, 'resource'>): Promise<void> | undefined {
-    return this.#tallies.get(resource.prefix)?.counted
+    const own = this.#tallies.get(resource.prefix)
+    const counting = own && [own, ...this.#listSharing(own)].flatMap(({ counted }) => counted ?? [])
+    return counting === undefined || counting.length === 0 ? undefined : Promise.all(counting).then(() => undefined)
+  }
+
+  /** Returns the other counters that share a name with this one. Pods count in `secrets` and `configmaps` too. */
+  #listSharing(tally: UsageCounter): UsageCounter[] {
+    return [...this.#tallies.values()].filter(
+      (other) => other !== tally && other.most.keys().some((name) => tally.most.has(name)),
+    )
   }
 
   /** Returns the quota error message if the write must be rejected. */
@@ -84,13 +94,15 @@ export class QuotaLedger {
     if (old !== undefined && findRetainable(resource.prefix) !== undefined)
       if (equalJson(formatAmounts(evaluator.usage(object, ANY_TIME)), formatAmounts(evaluator.usage(old, ANY_TIME))))
         return undefined
-    const judge = (used: Quantities): string | undefined => {
+    const sharing = [tally, ...this.#listSharing(tally)]
+    const judge = (sum: 'most' | 'exact'): string | undefined => {
+      const used = addUsage(sharing.map((one) => one[sum]))
       const status = { hard: this.#quota.quota, used: formatAmounts(this.#withRetained(resource.prefix, used, object)) }
       const quota: KubeObject = { metadata: { name: CLUSTER_QUOTA_NAME }, status }
       const result = charge([quota], tally.evaluator, object, old, ANY_TIME)
       return 'rejected' in result ? result.rejected : undefined
     }
-    return judge(tally.most) && judge(tally.exact)
+    return judge('most') && judge('exact')
   }
 
   #withRetained(prefix: string, used: Quantities, incoming?: KubeObject): Quantities {
@@ -107,8 +119,7 @@ export class QuotaLedger {
 
   /** The usage of each limited resource. */
   get used(): Amounts {
-    const parts = [...this.#tallies].map(([prefix, { exact }]) => formatAmounts(this.#withRetained(prefix, exact)))
-    return Object.assign({}, ...parts) as Amounts
+    return formatAmounts(addUsage([...this.#tallies].map(([prefix, { exact }]) => this.#withRetained(prefix, exact))))
   }
 
   /** Resolves with `used` once the existing objects have been counted. */
@@ -122,4 +133,13 @@ export class QuotaLedger {
     this.#tallies.clear()
     for (const unwatch of this.#unwatch.splice(0)) unwatch()
   }
+}
+
+function addUsage(parts: readonly Quantities[]): Quantities {
+  if (parts.length === 1) return parts[0]!
+  const total = new Map<string, Quantity>()
+  for (const part of parts)
+    for (const [name, amount] of part)
+      total.set(name, total.has(name) ? addQuantities(total.get(name)!, amount) : amount)
+  return total
 }

@@ -3,7 +3,7 @@ import { claimProblems, podProblems } from '../../apiserver/admission/limit-rang
 import { AUTHENTICATION_CONFIGMAP } from '../../apiserver/aggregation/authentication-configmap.ts'
 import { BOOTSTRAP_NAMESPACES, bootstrapEntries } from '../../apiserver/bootstrap/entries.ts'
 import { QUOTA_VIEW_KEY, type ClusterQuota } from '../../apiserver/cluster-quota/contract.ts'
-import { createEvaluator } from '../../apiserver/cluster-quota/evaluator.ts'
+import { createAdmissionEvaluator } from '../../apiserver/cluster-quota/evaluator.ts'
 import { addLateDefaults } from '../../apiserver/cluster-quota/late-defaults.ts'
 import { ANY_TIME } from '../../apiserver/cluster-quota/usage-counter.ts'
 import { exceedsJsonSize, MAX_DECODED_BYTES } from '../../machinery/codec/decoded-size.ts'
@@ -102,7 +102,7 @@ export class ContentCheck {
     const { quota, limits, mixed } = this.#rules
     if ((quota ?? limits) === undefined || this.#builtInKeys.has(key)) return
     const [group = '', resource = ''] = key.split('/', 2)
-    const evaluator = createEvaluator(this.#rules, { group: group === 'core' ? '' : group, resource }, mixed)
+    const evaluator = createAdmissionEvaluator(this.#rules, { group: group === 'core' ? '' : group, resource }, mixed)
     if (evaluator === undefined) return
     object ??= evaluator.alike === true ? EMPTY_OBJECT : (parseJson(json.toString()) as KubeObject)
     // The syncer adds the same defaults when it creates the host pod.
