@@ -19,7 +19,6 @@ import { EVENT_SHARE } from '../../src/apiserver/registry/store-limit.ts'
 import { MAX_CONNECTIONS } from '../../src/client/port-forward/listen.ts'
 import { HISTORY_RETENTION_MS } from '../../src/cluster/runtime/runtime.ts'
 import { MAX_LENGTH } from '../../src/machinery/schema/pattern.ts'
-import { MAX_SLICE_ADDRESSES } from '../../src/dns/replication/cluster-content.ts'
 import { ZONE_SHARE } from '../../src/dns/replication/receiver.ts'
 import { ZONES_MEMORY_SHARE } from '../../src/manager/networking/dns-pod/dns-pod.ts'
 import { API_PORT_RANGES, countPorts } from '../../src/cluster/startup/ports.ts'
@@ -44,7 +43,7 @@ import { defaultLimits } from '../../src/store/history.ts'
 import { DATABASE_PATIENCE_MS } from '../../src/store/postgres/limits.ts'
 import { MAX_POLICY_NAMESPACES } from '../../src/syncer/resources/network-policy.ts'
 import { MAX_EXTERNAL_ADDRESSES } from '../../src/syncer/policy/endpoint-addresses.ts'
-import { MAX_POD_CONTAINERS } from '../../src/syncer/resources/pod/validation.ts'
+import { MAX_POD_CONTAINERS, MAX_ISSUED_SOURCES } from '../../src/syncer/resources/pod/validation.ts'
 import { MAX_KEY_BYTES, MAX_KEYS } from '../../src/syncer/translate/key-limits.ts'
 import { MAX_PENDING_PODS } from '../../src/syncer/tenant/view.ts'
 import { MAX_DEPTH } from '../../src/machinery/codec/json.ts'
@@ -53,6 +52,10 @@ import { MAX_RESPONSE_BYTES } from '../../src/apiserver/response-size.ts'
 import { MAX_FILE_EXPANSION } from '../../src/machinery/codec/user-file.ts'
 import { MAX_WORK_STEPS } from '../../src/machinery/work-budget.ts'
 import { MAX_OPTIONS_BYTES } from '../../src/apiserver/http/body.ts'
+import { MAX_SLICE_ADDRESSES } from '../../src/dns/view.ts'
+import { MAX_QUERY_STEPS } from '../../src/dns/answerer.ts'
+import { MAX_TRANSLATED_BYTES } from '../../src/syncer/translate/budget.ts'
+import { MAX_WARNINGS } from '../../src/syncer/resources/translation.ts'
 
 const number = (value: number): string => value.toLocaleString('en-US')
 const mebibytes = (value: number): string => `${number(value / 2 ** 20)} MiB`
@@ -101,9 +104,14 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     'The manager serves the largest zone instead of the DNS pods, and logs a warning',
   ],
   [
-    'Addresses of one EndpointSlice in DNS pods',
+    'Addresses of one EndpointSlice on the host, in DNS pods and in reverse lookups',
     `${number(MAX_SLICE_ADDRESSES)}, shared equally by its endpoints`,
-    'Further addresses of an endpoint have no record',
+    'Further addresses of an endpoint have no record, and are not synced, with a `NotCarried` event',
+  ],
+  [
+    'Work for one DNS query',
+    `${number(MAX_QUERY_STEPS)} steps, which read about 100,000 endpoints`,
+    'SERVFAIL, and one warning in the log',
   ],
   [
     'Stored data of a virtual cluster',
@@ -259,6 +267,17 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     "403 for a pod's labels; otherwise the host object keeps its keys and gets no further ones, with a `NotCarried` event",
   ],
   ['Containers of a pod', number(MAX_POD_CONTAINERS), '403 for the pod'],
+  [
+    'Different `serviceAccountToken`, `podCertificate` and `clusterTrustBundle` sources of a pod',
+    `${MAX_ISSUED_SOURCES}, besides the default token`,
+    '403 for the pod',
+  ],
+  [
+    'Size of a translated object',
+    `${mebibytes(MAX_TRANSLATED_BYTES)} of JSON`,
+    'A `WorkBudgetExceeded` event names the field, and an existing host object stays as it is',
+  ],
+  ['Warnings of one translation', number(MAX_WARNINGS), 'One more event gives the number of the others'],
   [
     'New pods waiting for the host scheduler',
     number(MAX_PENDING_PODS),

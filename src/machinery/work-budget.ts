@@ -34,13 +34,15 @@ export class WorkBudgetError extends StatusError {
 
 export class WorkBudget {
   readonly #activity: string
+  readonly #maxSteps: number
   #steps = 0
   #outputBytes = 0
   #error: WorkBudgetError | undefined
 
   /** @param activity the subject of the error message: `validating the object against its schema` */
-  constructor(activity: string) {
+  constructor(activity: string, maxSteps: number = MAX_WORK_STEPS) {
     this.#activity = activity
+    this.#maxSteps = maxSteps
   }
 
   /** Set once a limit is exceeded. Every later charge throws it again, so code that catches it cannot continue for long. */
@@ -55,7 +57,7 @@ export class WorkBudget {
   /** @throws WorkBudgetError */
   charge(steps: number, cost?: Cost): void {
     this.#steps += steps
-    if (this.#steps > MAX_WORK_STEPS) this.#error ??= this.#exceed(`${MAX_WORK_STEPS} steps`, cost)
+    if (this.#steps > this.#maxSteps) this.#error ??= this.#exceed(`${this.#maxSteps} steps`, cost)
     if (this.#error !== undefined) throw this.#error
   }
 

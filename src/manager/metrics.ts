@@ -71,6 +71,13 @@ export function registerAdmissionMetrics(
     () => getManager().syncer.endpointCheckFailures,
   )
   registry.counter(
+    {
+      name: 'tenantry_syncer_budget_exceeded_total',
+      help: 'Warnings about tenant objects whose translation needs too much work, or whose result is too large.',
+    },
+    () => getManager().syncer.budgetsExceeded,
+  )
+  registry.counter(
     { name: 'tenantry_copies_rejected_total', help: 'Attempts to fork or restore whose data did not pass its check.' },
     () => getManager().copies.rejectedCount,
   )

@@ -110,6 +110,8 @@ export function tenantView({
     },
     ownResources: new Set(ownResources),
     hasNamespace: (name) => Object.hasOwn(namespaces, name),
+    selectsNamespace: (selector, name) =>
+      Object.hasOwn(namespaces, name) && matchesLabels(labelSelectorOf(selector), namespaces[name]),
     selectNamespaces: (selector) =>
       Object.keys(namespaces).filter((name) => matchesLabels(labelSelectorOf(selector), namespaces[name]!)),
     servers,

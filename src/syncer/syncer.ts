@@ -132,6 +132,11 @@ export class Syncer {
     return this.#engine.holdShards(shards)
   }
 
+  /** The number of reports about objects whose translation has exceeded its work budget. */
+  get budgetsExceeded(): number {
+    return this.#engine.budgetsExceeded
+  }
+
   /** The number of failed attempts to add the shard label to an existing host object. */
   get shardLabelFailures(): number {
     return this.#engine.shardLabelFailures

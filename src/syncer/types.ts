@@ -84,6 +84,8 @@ export interface TenantView {
   /** Names of the resources that the tenant has declared on nodes, and the host does not have. */
   readonly ownResources: ReadonlySet<string>
   hasNamespace(name: string): boolean
+  /** Whether a selector selects one namespace of the tenant. */
+  selectsNamespace(selector: LabelSelectorObject, name: string): boolean
   /** The tenant's namespaces that a selector selects. */
   selectNamespaces(selector: LabelSelectorObject): readonly string[]
   /** The address ranges of the host's pods, nodes and Services. */
@@ -175,6 +177,8 @@ export interface TenantUpdate {
   readonly annotations?: StringMap
   /** Why a part of the host object is not copied. It becomes an event. */
   readonly warning?: string
+  /** Why nothing is copied, if the translation has exceeded its budget. It becomes an event. */
+  readonly overBudget?: string
   /** Generated Secrets to copy to the tenant, if they exist. */
   readonly generatedSecrets?: readonly GeneratedSecret[]
   /** A mirrored PersistentVolume or VolumeSnapshotContent that must exist before the other changes. */

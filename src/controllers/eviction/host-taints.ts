@@ -13,3 +13,9 @@ export function formatHostTaints(taints: readonly Taint[]): string {
 export function isHostTaint({ metadata }: Node, taint: Taint): boolean {
   return metadata.annotations?.[HOST_TAINTS_ANNOTATION]?.split(',').includes(text(taint)) === true
 }
+
+/** Returns the other taints of a node. */
+export function withoutHostTaints<T extends Taint>({ metadata }: Node, taints: readonly T[]): T[] {
+  const fromHost = new Set(metadata.annotations?.[HOST_TAINTS_ANNOTATION]?.split(','))
+  return taints.filter((taint) => !fromHost.has(text(taint)))
+}

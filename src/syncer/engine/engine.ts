@@ -116,7 +116,7 @@ export class Engine {
       queues,
       sessions,
       getOverheads: () => this.hostContext.overheads,
-      isAuxiliary: (kind, object) => this.lifecycle.hooksOf(kind).auxiliary?.has(object) === true,
+      isCountedElsewhere: (kind, object) => this.lifecycle.hooksOf(kind).auxiliary?.isCountedElsewhere(object) === true,
     })
     const context: HookContext = {
       quota,
@@ -163,6 +163,8 @@ export class Engine {
       sessions,
       labeller: this.#labeller,
       onError,
+      getPending: (...key) => context.getPending(...key),
+      steady,
     })
     this.#toHost = new ToHostReconciler({
       host,
@@ -223,6 +225,10 @@ export class Engine {
 
   get shardLabelFailures(): number {
     return this.#labeller?.failureCount ?? 0
+  }
+
+  get budgetsExceeded(): number {
+    return this.#warnings.budgetsExceeded
   }
 
   countHeldBack(uid: string, minAgeMs: number): number {
@@ -293,6 +299,7 @@ export class Engine {
       volume: (name) => queues.addVolume(session, name),
       ownVolume: (volume) => this.lifecycle.checkOwnVolume(session, volume),
       classes: () => queues.addClasses(session),
+      coalesce: (key, run) => queues.addFanOut(session, key, run),
     }
   }
 
@@ -333,6 +340,7 @@ export class Engine {
         session.isInitialSyncDone = true
         return
       case 'request':
+      case 'fanOut':
         return work.run()
       case 'namespace': {
         await this.#namespaces.applyRules(session, work.name)

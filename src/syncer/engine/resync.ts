@@ -15,13 +15,16 @@ import type { Lifecycle } from '../lifecycle/registry.ts'
 import type { Queues } from '../work/queues.ts'
 import { copiesCrds } from '../policy/host-rules.ts'
 import type { Session } from '../tenant/session.ts'
-import type { HooksOf } from '../lifecycle/hooks.ts'
+import type { HooksOf, HookContext } from '../lifecycle/hooks.ts'
 import { listAddresses, translateToHost } from '../resources/translation.ts'
+import { BUDGET_EXCEEDED_REASON } from '../../machinery/work-budget.ts'
 
 /** Time budget of a resync in one event-loop tick, small enough not to delay other work. */
 const RESYNC_BUDGET_MS = 0.5
-/** The time budget is checked once per this many objects. */
+/** The time budget is checked once per this many objects, and after each object that was translated. */
 const BUDGET_CHECK_INTERVAL = 8
+/** An unchanged object that has exceeded its work budget is translated again after this time. */
+const OVER_BUDGET_RETRY_MS = 5 * 60_000
 
 export interface ResyncOptions {
   readonly host: Host
@@ -35,6 +38,9 @@ export interface ResyncOptions {
   readonly sessions: ReadonlyMap<string, Session>
   /** Called when a periodic resync fails. */
   readonly onError: (error: unknown) => void
+  readonly getPending: HookContext['getPending']
+  /** Monotonic milliseconds. */
+  steady(): number
 }
 
 export class PeriodicResync {
@@ -93,7 +99,10 @@ export class PeriodicResync {
           }
           const before = known.get(revision)
           if (before !== undefined && hostRevisions.has(before)) pairs.set(revision, before)
-          else this.#checkObject(session, kind, read(), pairs)
+          else {
+            this.#checkObject(session, kind, read(), pairs)
+            visited = BUDGET_CHECK_INTERVAL - 1
+          }
         }
         const paired = new Set(pairs.values())
         for (const { revision, read } of hostStates) {
@@ -114,8 +123,11 @@ export class PeriodicResync {
   /** Queues a tenant object that is out of sync, or records in `pairs` that it is in sync. */
   #checkObject(session: Session, kind: SyncedKind, object: KubeObject | undefined, pairs: Revisions): void {
     if (object === undefined) return
-    const { host, queues } = this.#options
+    const { host, queues, getPending, steady } = this.#options
     const { namespace = '', name } = object.metadata
+    const pending = getPending(session, kind, namespace, name!)
+    if (pending?.blocker?.reason === BUDGET_EXCEEDED_REASON && steady() - pending.blockedAt < OVER_BUDGET_RETRY_MS)
+      return
     const hostObject = host.find(kind, session.tenant, namespace, name!)
     const direction = findSyncDirection(session, kind, object, hostObject)
     if (direction !== undefined) queues.addObject(direction, session, kind, namespace, name!)

@@ -75,7 +75,9 @@ function watchNamespaces(session: Session, events: SessionEvents): void {
       }
       if (event.type === 'add' && session.rules.fromHost.length > 0) events.classes()
       if (event.type === 'update' && equalJson(event.old.metadata.labels, labels)) return
-      for (const kind of session.kinds.all) tenantHooksOf(kind).onNamespaceLabelsChange?.(session, events)
+      events.coalesce('namespaces', () => {
+        for (const kind of session.kinds.all) tenantHooksOf(kind).onNamespaceLabelsChange?.(session, events)
+      })
     }, ONLY_CHANGES),
   )
 }
@@ -89,7 +91,9 @@ function watchNodes(session: Session, events: SessionEvents): void {
       },
       all: events.nodes,
       choice() {
-        for (const kind of session.kinds.all) tenantHooksOf(kind).onNodeChoiceChange?.(session, events)
+        events.coalesce('nodes', () => {
+          for (const kind of session.kinds.all) tenantHooksOf(kind).onNodeChoiceChange?.(session, events)
+        })
       },
     }),
   )

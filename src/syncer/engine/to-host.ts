@@ -60,6 +60,8 @@ export class ToHostReconciler {
     quota.beginSync(session, kind, namespace, name)
     const intercepted = hooks.interceptSync?.(session, namespace, name)
     if (intercepted !== undefined) return intercepted
+    if (session.hasUnknownUses(kind, namespace, name))
+      await session.pacer.run(() => session.completeUses(kind, namespace, name))
     const { tenant } = session
     const object = session.get(kind, namespace, name)
     const wanted = object !== undefined && session.shouldSync(kind, object)
@@ -86,7 +88,7 @@ export class ToHostReconciler {
     if (!isOnHost && !session.stopped) quota.release(session, kind, namespace, name)
     const isUnused = !wanted && object !== undefined && traitsOf(kind).isSyncedOnReference === true
     for (const host of misplaced) {
-      if (host === undefined || (isUnused && (await session.caches.mayHaveUnknownUsers()))) continue
+      if (host === undefined || (isUnused && (await session.mayHaveUnknownUsers()))) continue
       await this.#remove(kind, host)
     }
     return outcome
@@ -122,7 +124,8 @@ export class ToHostReconciler {
       return undefined
     }
     if (host === undefined) return hooks.aroundCreate?.(target, this.#create) ?? this.#create(target)
-    if (host.metadata.deletionTimestamp === undefined) return this.#update(target, host)
+    if (host.metadata.deletionTimestamp === undefined)
+      return session.pacer.run(() => (session.stopped ? undefined : this.#update(target, host)))
     if (hooks.waitsForPredecessor?.(object, host) === true) return REPLACING
     return session.kinds.of(kind).followsHostDeletion === true ? undefined : REPLACING
   }
@@ -132,7 +135,7 @@ export class ToHostReconciler {
     const { namespace = '' } = object.metadata
     const hooks = this.#options.hooksOf(kind)
     if (hooks.beforeTranslate !== undefined) await hooks.beforeTranslate(session)
-    const translation = this.#translate(target)
+    const translation = await session.pacer.run(() => this.#translate(target))
     const { object: desired } = translation
     if (translation.absent === true && this.#host.isCacheAuthoritative(kind)) await reportLost(session, kind, object)
     if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)

@@ -13,6 +13,7 @@ import type { SyncedKind } from '../resources/registry.ts'
 import { copyGeneratedSecrets } from '../lifecycle/generated-secrets.ts'
 import type { Session } from '../tenant/session.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
+import { BUDGET_EXCEEDED_REASON } from '../../machinery/work-budget.ts'
 
 /** The part of each event-loop tick for the first status of pods. One commit completes the bindings of many. */
 const FIRST_STATUS_BUDGET_MS = 10
@@ -51,8 +52,9 @@ export class ToTenantReconciler {
     if (hooks.mustRemove?.(session, object, host) === true) return 'down'
     if (hooks.onHostDeleting !== undefined && isDeleting(host) && !isDeleting(object))
       await hooks.onHostDeleting(session, object, host)
-    const update = session.kinds.of(kind).toTenant?.(object, host, session)
-    if (update === undefined) return undefined
+    const update = await session.pacer.run(() => session.kinds.of(kind).toTenant?.(object, host, session))
+    if (update === undefined || session.stopped) return undefined
+    if (update.overBudget !== undefined) this.#recordWarning(session, object, BUDGET_EXCEEDED_REASON, update.overBudget)
     if (update.warning !== undefined) this.#recordWarning(session, object, 'NotCarried', update.warning)
     if (update.bind !== undefined) {
       if ((await hooks.bind?.(session, object, host, update.bind)) === false) return undefined

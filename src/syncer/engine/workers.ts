@@ -5,10 +5,11 @@ import { isReason } from '../../machinery/status.ts'
 import type { Session } from '../tenant/session.ts'
 import type { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
 import type { Tenant } from '../types.ts'
-import { BlockedError, type Blocker } from '../work/blocker.ts'
+import { BlockedError, type Blocker, overBudget } from '../work/blocker.ts'
 import type { Direction, Queues, Work } from '../work/queues.ts'
 import type { Outcome, PendingTracker } from '../work/tracker.ts'
 import { isTracked, type TrackedWork } from './pending/subjects.ts'
+import { WorkBudgetError } from '../../machinery/work-budget.ts'
 
 export interface WorkerOptions {
   /** Called when work fails, unless the host has only repeated its rejection. The work is retried. */
@@ -109,7 +110,11 @@ export class Workers {
       queue.forget(flow, key)
     } catch (error) {
       if (isObsolete(direction, item, error)) queue.forget(flow, key)
-      else if (!session.stopped) {
+      else if (tracked !== undefined && error instanceof WorkBudgetError) {
+        // A retry would only repeat the work. A change of the object, or a resync, queues it again.
+        queue.forget(flow, key)
+        outcome = overBudget(error.message)
+      } else if (!session.stopped) {
         const blocker = tracked && this.#context.describeFailure(tracked, error)
         // A tenant can cause a lasting rejection, whose retries would fill the log.
         const isRepeated =

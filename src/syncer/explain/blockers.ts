@@ -81,6 +81,7 @@ function describePendingWrites(inspected: InspectedObject, host: KubeObject): st
   }
   const update = descriptor.toTenant?.(object, host, view) ?? {}
   if (update.warning !== undefined) out.push(update.warning)
+  if (update.overBudget !== undefined) out.push(update.overBudget)
   if (hasTenantUpdate(update)) out.push("the host's status is not synced to the virtual cluster yet")
   return out
 }

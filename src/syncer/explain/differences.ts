@@ -1,6 +1,7 @@
 /** Computes a field-by-field diff of two objects. */
 import { equalJson } from '../../machinery/equality.ts'
 import { isObject } from '../../machinery/json-value.ts'
+import { listMissing } from '../translate/lookups.ts'
 
 export interface Difference {
   /** A path such as `spec.containers[web].image`. List items are identified by name if they have one. */
@@ -37,8 +38,11 @@ function diffLists(from: readonly unknown[], to: readonly unknown[], path: strin
     )
   }
   if (from.length === to.length) return from.flatMap((one, i) => diffObjects(one, to[i], `${path}[${i}]`))
-  const only = (these: readonly unknown[], those: readonly unknown[]) =>
-    these.filter((one) => !those.some((other) => equalJson(one, other)))
+  const only = (these: readonly unknown[], those: readonly unknown[]): unknown[] =>
+    listMissing(
+      these.map((one) => [one]),
+      those.map((one) => [one]),
+    ).map(([one]) => one)
   return [
     ...only(from, to).map((one) => ({ path: `${path}[]`, from: one })),
     ...only(to, from).map((one) => ({ path: `${path}[]`, to: one })),

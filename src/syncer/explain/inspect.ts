@@ -134,6 +134,7 @@ export async function inspectTenant<T>(
     session.onStop(() => subscription.close())
     await updateHostServices(session, subscription)
     watchTenant(session, IGNORED_EVENTS)
+    session.completeAllUses()
     await session.ensureDns()
     return await read({ session, inspect })
   } finally {
@@ -156,6 +157,7 @@ const IGNORED_EVENTS: SessionEvents = {
   ownVolume: ignore,
   volume: ignore,
   classes: ignore,
+  coalesce: ignore,
 }
 
 export async function listEvents(client: Client, { metadata }: KubeObject): Promise<readonly KubeObject[]> {

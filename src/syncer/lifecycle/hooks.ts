@@ -100,6 +100,8 @@ export interface WatchHooks<T extends KubeObject = KubeObject> {
 /** Host objects of the kind that have the syncer's labels but no tenant object. The engine leaves them to these hooks. */
 export interface AuxiliaryObjects {
   has(host: KubeObject): boolean
+  /** Whether such an object is missing from the quota, because its pod or its copy in the tenant counts instead. */
+  isCountedElsewhere(host: KubeObject): boolean
   /** @param lost whether the host object or its owner is, or may be, gone */
   onChange(session: Session, host: KubeObject, lost: boolean): void
   /** Called when the cache shows a write of the syncer. */

@@ -169,7 +169,7 @@ export class HostContext {
     )
     const stopHostnames = this.#hostnames?.onChange((keys) => {
       for (const session of sessions.values())
-        if (session.events !== undefined) for (const key of keys) queueHostnameUsers(session, key, session.events)
+        if (session.events !== undefined) queueHostnameUsers(session, keys, session.events)
     })
     if (stopHostnames !== undefined) this.#stops.push(stopHostnames)
   }

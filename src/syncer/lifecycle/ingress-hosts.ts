@@ -27,6 +27,13 @@ import {
   type Published,
 } from '../resources/publishing/host-names.ts'
 import type { SyncedKind } from '../resources/registry.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
+import { hash } from 'node:crypto'
+
+const NAMES_COST: Cost = {
+  cause: 'comparing the host names of the object with those in use',
+  fix: 'use fewer host names, or fewer wildcards',
+}
 
 const BY_NAME = 'name'
 const NAMED_KINDS = [ingresses, httpRoutes, grpcRoutes, tlsRoutes]
@@ -37,31 +44,41 @@ export function getHostNameKeys(object: KubeObject): readonly string[] {
 }
 
 /** The host names of one version of an object, by index key. */
-const namesByKey = new WeakMap<KubeObject, ReadonlyMap<string, readonly string[]>>()
+const namesByKey = new WeakMap<KubeObject, ReadonlyMap<string, ReadonlySet<string>>>()
+const NO_NAMES: ReadonlySet<string> = new Set()
 
 /** The names of an object that an index stores under a key. Cached: an Ingress may have thousands. */
-function namesAt(object: KubeObject, key: string): readonly string[] {
+function namesAt(object: KubeObject, key: string): ReadonlySet<string> {
   let known = namesByKey.get(object)
   if (known === undefined) {
-    const names = new Map<string, string[]>()
+    const names = new Map<string, Set<string>>()
     for (const name of hostsOf(object))
-      for (const one of indexKeys(name)) (names.get(one) ?? names.set(one, []).get(one)!).push(name)
+      for (const one of indexKeys(name)) names.set(one, (names.get(one) ?? new Set<string>()).add(name))
     namesByKey.set(object, (known = names))
   }
-  return known.get(key) ?? []
+  return known.get(key) ?? NO_NAMES
 }
 
 const patternOf = ({ kind }: KubeObject, name: string): HostPattern => ({ name, deep: kind !== 'Ingress' })
 
-const hasName = (object: KubeObject, name: string): boolean => namesAt(object, indexKeys(name)[0]!).includes(name)
+const hasName = (object: KubeObject, name: string): boolean => namesAt(object, indexKeys(name)[0]!).has(name)
 
 /** Whether a host object's names were checked when they were written. */
 const isHolder = (host: KubeObject): boolean =>
   identityOf(host) !== undefined && host.metadata.annotations?.[HOLDS_NAMES_ANNOTATION] !== undefined
 
-/** The class or Gateways at which an object is published. */
-const attachmentOf = ({ metadata, spec }: Published): string =>
-  JSON.stringify([spec?.ingressClassName, metadata.annotations?.[CLASS_ANNOTATION], spec?.parentRefs])
+const attachments = new WeakMap<Published, string>()
+
+/** A hash of the class or Gateways at which an object is published. Cached, because each name of the object needs it. */
+function attachmentOf(object: Published): string {
+  let known = attachments.get(object)
+  if (known === undefined) {
+    const { metadata, spec } = object
+    const text = JSON.stringify([spec?.ingressClassName, metadata.annotations?.[CLASS_ANNOTATION], spec?.parentRefs])
+    attachments.set(object, (known = hash('sha256', text, 'base64')))
+  }
+  return known
+}
 
 /** The names that a tenant's object was last granted. */
 interface Reservation {
@@ -196,17 +213,28 @@ export class IngressHostOwnership {
   }
 
   #isAvailable(tenant: string, wanted: HostPattern, hostObject: KubeObject | undefined): boolean {
-    const isRival = (other: KubeObject, name: string): boolean => overlaps(wanted, patternOf(other, name))
+    const isRival = (other: KubeObject, name: string): boolean => {
+      chargeWork(8, NAMES_COST)
+      return overlaps(wanted, patternOf(other, name))
+    }
     const rivals: KubeObject[] = []
     let isReservedByRival = false
     for (const key of lookupKeys(wanted.name)) {
       for (const other of this.#hostObjectsAt(key))
-        if (identityOf(other)?.tenant !== tenant && namesAt(other, key).some((name) => isRival(other, name)))
+        if (
+          identityOf(other)?.tenant !== tenant &&
+          namesAt(other, key)
+            .values()
+            .some((name) => isRival(other, name))
+        )
           rivals.push(other)
+      chargeWork(this.#reservationsByKey.get(key)?.size ?? 0, NAMES_COST)
       for (const other of this.#reservationsByKey.get(key) ?? [])
         isReservedByRival ||=
           other.tenant !== tenant &&
-          namesAt(other.object, key).some((name) => isRival(other.object, name) && this.#isReserved(other, name))
+          namesAt(other.object, key)
+            .values()
+            .some((name) => isRival(other.object, name) && this.#isReserved(other, name))
     }
     if (rivals.length === 0 && !isReservedByRival) return true
 
@@ -235,7 +263,9 @@ export class IngressHostOwnership {
   }
 
   #hostObjectsAt(key: string): KubeObject[] {
-    return this.#all.flatMap((informer) => informer.byIndex(BY_NAME, key))
+    const objects = this.#all.flatMap((informer) => informer.byIndex(BY_NAME, key))
+    chargeWork(objects.length * 8, NAMES_COST)
+    return objects
   }
 
   /** A reservation lasts while the tenant's object asks for the name at the same class or Gateways. */

@@ -11,9 +11,9 @@ export const networkPolicyHooks: TenantHooks<NetworkPolicy> = {
   indexes: { [SELECTS_NAMESPACES_INDEX]: (policy) => (usesNamespaceSelector(policy) ? ['yes'] : []) },
 
   // An isolated host pod has a label with the directions in which the tenant's policies select it.
-  afterChange(session, { metadata }, events) {
+  afterChange(session, { metadata: { namespace } }, events) {
     if (session.isolation.networkPolicy !== undefined && session.isReplayDone)
-      queueObjects(events, 'Pod', session.informers.Pod.list(metadata.namespace!))
+      events.coalesce(`pods/${namespace!}`, () => queueObjects(events, 'Pod', session.informers.Pod.list(namespace)))
   },
 
   onNamespaceDeleted: queueIsolationPolicies,

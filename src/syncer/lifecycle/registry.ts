@@ -59,9 +59,9 @@ export class Lifecycle {
     this.#nodes = new NodeWriter(host)
     this.#retention = new Retention({ host, namespaces, queues, sessions, recordWarning })
     this.#projected = {
-      tokens: new Tokens(host, this.#nodes, now),
-      trust: new TrustBundles(host),
-      certificates: new Certificates(host, clock, recordWarning),
+      tokens: new Tokens(context, this.#nodes, now),
+      trust: new TrustBundles(context),
+      certificates: new Certificates(context, clock, recordWarning),
     }
     this.serviceRequests = new ServiceRequests({ writer, ranges, queues, sessions, steady })
     this.sharedServices = new SharedServices(context)

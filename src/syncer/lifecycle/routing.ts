@@ -10,6 +10,7 @@ import type { Route } from '../resources/gateway/routes.ts'
 
 /** Index of objects by their hostnames: see {@link getHostNameKeys}. */
 const HOSTNAME_INDEX = 'host'
+const MAX_HOSTNAME_LOOKUPS = 200
 
 const createHooks = (kind: SyncedKind): TenantHooks => ({
   indexes: { [HOSTNAME_INDEX]: getHostNameKeys },
@@ -37,10 +38,16 @@ export const routingHooks = {
   TCPRoute: createRouteHooks('TCPRoute'),
 } as const
 
-/** Queues the objects that have a hostname with this index key. */
-export function queueHostnameUsers(session: Session, key: string, events: SessionEvents): void {
-  for (const kind of Object.keys(routingHooks) as SyncedKind[])
-    queueObjects(events, kind, session.informers[kind].byIndex(HOSTNAME_INDEX, key))
+/** Queues the objects that have a hostname with one of these index keys. */
+export function queueHostnameUsers(session: Session, keys: readonly string[], events: SessionEvents): void {
+  const kinds = Object.keys(routingHooks) as SyncedKind[]
+  // One object can have thousands of names, and the caller passes them to every tenant.
+  if (keys.length > MAX_HOSTNAME_LOOKUPS)
+    return events.coalesce('hostnames', () => {
+      for (const kind of kinds) queueObjects(events, kind, session.informers[kind].list())
+    })
+  for (const key of keys)
+    for (const kind of kinds) queueObjects(events, kind, session.informers[kind].byIndex(HOSTNAME_INDEX, key))
 }
 
 function findGateway(view: TenantView, route: Route): Blocker | undefined {

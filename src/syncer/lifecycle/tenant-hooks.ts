@@ -33,7 +33,9 @@ export const tenantHooksOf = (kind: SyncedKind): TenantHooks => HOOKS.get(kind) 
 /** Runs the `onClassesChange` hooks. Does nothing before the tenant's sync starts, which queues all objects. */
 export function notifyClassesChange(session: Session): void {
   const { events } = session
-  if (events !== undefined) for (const kind of session.kinds.all) tenantHooksOf(kind).onClassesChange?.(session, events)
+  events?.coalesce('classes', () => {
+    for (const kind of session.kinds.all) tenantHooksOf(kind).onClassesChange?.(session, events)
+  })
 }
 
 /** Runs the `onAddressesChange` hooks. Does nothing before the tenant's sync starts. */
@@ -45,10 +47,15 @@ export function notifyAddressesChange(session: Session): void {
 
 function requeueDependents(kind: SyncedKind): TenantHooks {
   return {
-    afterChange: (session, { metadata: { namespace, name } }, events) =>
-      session.caches.forEachDependent(kind, namespace!, name!, (dependent, { metadata }) =>
-        events.down(dependent, metadata.namespace!, metadata.name!),
-      ),
+    afterChange(session, { metadata: { namespace, name } }, events) {
+      // The replay queues every dependent object itself.
+      if (!session.isReplayDone) return
+      events.coalesce(`${kind}/${namespace!}/${name!}`, () =>
+        session.caches.forEachDependent(kind, namespace!, name!, (dependent, { metadata }) =>
+          events.down(dependent, metadata.namespace!, metadata.name!),
+        ),
+      )
+    },
   }
 }
 

@@ -8,6 +8,7 @@ import { getBoundVolumeName } from '../resources/storage/objects.ts'
 import { findTenantVolume } from '../resources/storage/tenant-volumes.ts'
 import { queueObjects, type Session, type SessionEvents } from '../tenant/session.ts'
 import type { TenantHooks } from './hooks.ts'
+import { listClaimUsers } from './storage/users.ts'
 
 export const claimHooks: TenantHooks = {
   watch: (session, events) => [
@@ -62,8 +63,5 @@ function handleClaimEvent(session: Session, event: InformerEvent, events: Sessio
 function queueWaitingPods(session: Session, claim: KubeObject, events: SessionEvents): void {
   if (findTenantVolume(claim, session) === undefined) return
   const { namespace, name } = claim.metadata
-  const users = session.informers.Pod.list(namespace!).filter(({ spec }) =>
-    (spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim?.claimName === name),
-  )
-  queueObjects(events, 'Pod', users)
+  queueObjects(events, 'Pod', listClaimUsers(session, namespace!, name!))
 }

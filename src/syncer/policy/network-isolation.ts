@@ -6,6 +6,12 @@ import { DOMAIN, labels } from '../identity.ts'
 import { intersectBlocks, covers, subtractRanges, type IpBlock } from './ip-blocks.ts'
 import type { NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec } from '../../machinery/types/kinds.ts'
 import type { DeepReadonly } from './deep-readonly.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
+
+const PORTS_COST: Cost = {
+  cause: 'intersecting the ports of each rule with those that network isolation allows',
+  fix: 'use fewer ports and blocks in one rule, or port ranges',
+}
 
 type Rules<Side extends 'ingress' | 'egress'> = NonNullable<PolicySpec[Side]>
 
@@ -105,6 +111,7 @@ export function intersectTraffic(
   ports: readonly Port[] | undefined,
   host: HostAddresses,
 ): AllowedTraffic | undefined {
+  chargeWork(10 + (blocks === undefined ? 0 : peers.length * 4), PORTS_COST)
   const both = intersectPorts(open, ports)
   if (both?.length === 0) return undefined
   const left =
@@ -123,6 +130,7 @@ function intersectPorts(a: readonly Port[] = [], b: readonly Port[] = []): reado
   if (a.length + b.length === 0) return undefined
   if (a.length === 0) return b
   if (b.length === 0) return a
+  chargeWork(a.length * b.length * 10, PORTS_COST)
   return a.flatMap((one) => b.flatMap((other) => intersectPort(one, other) ?? []))
 }
 

@@ -12,6 +12,7 @@ import type { Descriptor, Translation } from '../types.ts'
 import { getServiceRoutingLabel } from './pod/node-agent.ts'
 import type { Fields } from '../policy/fields.ts'
 import type { PartialObject } from '../policy/partial-object.ts'
+import { getAddressShare } from '../../dns/view.ts'
 
 /** The value of the managed-by label on the host. The host's controllers ignore the slices of other managers. */
 const HOST_MANAGED_BY = 'tenantry'
@@ -31,7 +32,23 @@ export const ENDPOINT_SLICE_FIELDS = {
 } as const satisfies Fields
 const SYNCED_FIELDS = ENDPOINT_SLICE_FIELDS.Endpoint.copied.split(' ') as (keyof Endpoint)[]
 
-const endpointsOf = (slice: PartialObject<EndpointSlice>): readonly Endpoint[] => slice.endpoints ?? []
+/** Each address is checked against the host, at every resync too. Only the first address of an endpoint gets traffic. */
+function endpointsOf(slice: PartialObject<EndpointSlice>): readonly Endpoint[] {
+  const share = getAddressShare(slice.endpoints?.length ?? 0)
+  return (slice.endpoints ?? []).map((one) =>
+    one.addresses.length > share ? { ...one, addresses: one.addresses.slice(0, share) } : one,
+  )
+}
+
+function describeExtraAddresses(slice: PartialObject<EndpointSlice>): string[] {
+  const share = getAddressShare(slice.endpoints?.length ?? 0)
+  const at = (slice.endpoints ?? []).findIndex(({ addresses }) => addresses.length > share)
+  return at < 0
+    ? []
+    : [
+        `endpoints[${at}].addresses: only the first ${share} addresses of each endpoint are synced to the host; give each endpoint one address`,
+      ]
+}
 
 /** The Service of a slice, as `namespace/name`. */
 export function serviceOf({ metadata }: KubeObject): string | undefined {
@@ -113,10 +130,12 @@ export const endpointSlices: Descriptor<PartialObject<EndpointSlice>> = {
         endpoints,
         ...(slice.ports !== undefined && { ports: slice.ports }),
       },
-      warnings: [...rejected].map(
-        ([why, { first, more }]) =>
-          `${first} is not synced to the host: ${why}${more === 0 ? '' : `; ${more} more for the same reason`}`,
-      ),
+      warnings: [...rejected]
+        .map(
+          ([why, { first, more }]) =>
+            `${first} is not synced to the host: ${why}${more === 0 ? '' : `; ${more} more for the same reason`}`,
+        )
+        .concat(describeExtraAddresses(slice)),
     }
   },
 

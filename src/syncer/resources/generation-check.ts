@@ -4,6 +4,7 @@ import { isApplied, applyMetadata, touchedSince } from '../translate/last-applie
 import { patchForHost } from '../translate/patches.ts'
 import type { Descriptor, TenantView } from '../types.ts'
 import { translatePatched } from './patched.ts'
+import { tryTranslation } from '../translate/budget.ts'
 
 /**
  * Wraps a descriptor so that no status counts as current while the host object lacks a change of the tenant.
@@ -16,7 +17,8 @@ export function withGenerationCheck<T extends KubeObject = KubeObject>(
   return {
     ...descriptor,
     toTenant(object, host, view) {
-      if (!needsCheck(object) || hasTenantSpec(descriptor, object, host, view))
+      // The check has a budget of its own, so that an object which is too costly for the host still gets its status.
+      if (!needsCheck(object) || tryTranslation(() => hasTenantSpec(descriptor, object, host, view)) === true)
         return descriptor.toTenant?.(object, host, view) ?? {}
       // No controller has observed the generation that the host object will have.
       const next = { ...host, metadata: { ...host.metadata, generation: (host.metadata.generation ?? 0) + 1 } }

@@ -9,11 +9,15 @@ import { FIELDS_ANNOTATION, isApplied } from '../translate/last-applied.ts'
 import type { SyncedKind } from './registry.ts'
 import { traitsOf } from './traits.ts'
 import { mergeThreeWay, takeFingerprint } from '../translate/merge/three-way.ts'
+import { runTranslation } from '../translate/budget.ts'
+import { isContainer } from '../../machinery/json-value.ts'
 
 type Body = Record<string, unknown>
 
 /** All annotations of an object share 256 KiB. The fingerprint of a larger body describes fewer levels. */
 const MAX_FINGERPRINT_CHARS = 48 * 1024
+/** The shortest fingerprint of a value is `""` or `[]`. */
+const MIN_VALUE_CHARS = 2
 const DEPTHS = [16, 6, 4, 3, 2, 1]
 const NON_BODY_FIELDS: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata', 'status'])
 
@@ -23,7 +27,7 @@ export function recordFields(kind: SyncedKind, desired: KubeObject): void {
     desired.metadata.annotations![FIELDS_ANNOTATION] = formatRecord(kind, bodyOf(kind, desired))
 }
 
-/** Returns the desired object with the additions of the host. */
+/** Returns the desired object with the additions of the host. @throws WorkBudgetError */
 export function keepHostAdditions(kind: SyncedKind, desired: KubeObject, host: KubeObject): KubeObject {
   const { patchesSingleFields, tracksValues = false, independentMaps = [], allocatedFields } = traitsOf(kind)
   if (patchesSingleFields === true) return desired
@@ -34,7 +38,7 @@ export function keepHostAdditions(kind: SyncedKind, desired: KubeObject, host: K
   const [depth, last] = record
   const [wanted, actual] = [bodyOf(kind, desired), bodyOf(kind, host)]
   for (const field of independentMaps) if (field in actual) wanted[field] ??= {}
-  const merged = mergeThreeWay(last, wanted, actual, { depth, tracksValues })
+  const merged = runTranslation(() => mergeThreeWay(last, wanted, actual, { depth, tracksValues }))
   const body = merged.value as Body
   const annotations = { ...desired.metadata.annotations, [FIELDS_ANNOTATION]: formatRecord(kind, merged.owned) }
   // An upgrade writes no object for the sake of the fingerprint alone, unless there are additions to protect.
@@ -46,10 +50,21 @@ export function keepHostAdditions(kind: SyncedKind, desired: KubeObject, host: K
 function formatRecord(kind: SyncedKind, body: unknown): string {
   const { tracksValues = false } = traitsOf(kind)
   for (const depth of DEPTHS) {
+    // Hashing every value of a large body at every depth would take seconds.
+    if (subtractValues(body, depth, MAX_FINGERPRINT_CHARS / MIN_VALUE_CHARS) < 0) continue
     const text = JSON.stringify([depth, takeFingerprint(body, { depth, tracksValues })])
     if (text.length <= MAX_FINGERPRINT_CHARS) return text
   }
   return '[0,""]'
+}
+
+/** Subtracts the values that a fingerprint of this depth describes from `count`, and stops below zero. */
+function subtractValues(value: unknown, depth: number, count: number): number {
+  if (value === undefined) return count
+  let left = count - 1
+  if (depth > 0 && isContainer(value))
+    for (const inner of Object.values(value)) if ((left = subtractValues(inner, depth - 1, left)) < 0) break
+  return left
 }
 
 /** The annotation is on the host object, where another writer may have changed it. */

@@ -12,7 +12,7 @@ import type { Descriptor, TenantView, Translation } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import { explainMissingClass } from './classes.ts'
 import { ACTIONS_PREFIX } from './publishing/annotation-rewrites.ts'
-import { listAnnotatedServices, translateAnnotationReferences } from './publishing/annotation-references.ts'
+import { listAnnotatedServices, listAnnotatedData } from './publishing/annotation-references.ts'
 import { publishAnnotations } from './publishing/annotations.ts'
 import { claimHosts } from './publishing/host-names.ts'
 import { compileFieldCheck, type Fields } from '../policy/fields.ts'
@@ -122,7 +122,7 @@ export const ingresses: Descriptor = {
     const certificates = (specOf(ingress).tls ?? []).flatMap(({ secretName = '' }) =>
       secretName === '' ? [] : [`Secret/${namespace}/${secretName}`],
     )
-    return [...certificates, ...translateAnnotationReferences(view, ingress).uses]
+    return [...certificates, ...listAnnotatedData(view, ingress)]
   },
 
   toHost(ingress: Ingress, view, host): Translation {

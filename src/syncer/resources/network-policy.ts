@@ -32,6 +32,13 @@ import {
   type Port,
   type PolicySpec,
 } from '../policy/network-isolation.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
+import { ITEM_STEPS } from '../translate/budget.ts'
+
+const RULES_COST: Cost = {
+  cause: 'translating the rules and peers in spec.ingress and spec.egress',
+  fix: 'use fewer rules, peers and exceptions, or split the policy',
+}
 
 export const NETWORK_POLICY_FIELDS: Fields = {
   NetworkPolicySpec: { copied: 'podSelector ingress egress policyTypes' },
@@ -46,6 +53,8 @@ export const NETWORK_POLICY_FIELDS: Fields = {
 
 /** The maximum number of namespace names in one policy, because the host limits the size of an object. */
 export const MAX_POLICY_NAMESPACES = 5000
+const RULE_STEPS = 16 * ITEM_STEPS
+
 /** The namespace and labels by which charts and manuals select the cluster DNS pods. */
 const DNS_PODS = { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } } as const
 /** The ports that clients and policies assume for an API server. */
@@ -225,6 +234,9 @@ class PeerTranslator {
    * Returns the host rules for these peers. Returns no rule if no peer remains, because an empty list allows all peers.
    */
   translateRule(side: 'from' | 'to', peers: readonly Peer[] = [], ports?: readonly Port[]): readonly PolicyRule[] {
+    // An address range is parsed a few times, and a rule may gain those for the control plane.
+    const count = peers.reduce((sum, { ipBlock }) => sum + 1 + (ipBlock?.except?.length ?? 0), 1)
+    chargeWork(count * RULE_STEPS, RULES_COST)
     const withPorts = ports === undefined ? {} : { ports }
     const openings = this.#openings?.[side]
     if (openings === undefined) {
@@ -321,12 +333,11 @@ function buildHostServiceRules(
   namespace: string,
   view: TenantView,
 ): readonly EgressRule[] {
+  chargeWork(view.hostServices.length * (1 + to.length) * ITEM_STEPS, RULES_COST)
   const isSelected = (target: string): boolean =>
     to.some(({ ipBlock, podSelector = {}, namespaceSelector }) => {
       if (ipBlock !== undefined || !matchesLabels(labelSelectorOf(podSelector), {})) return false
-      return namespaceSelector === undefined
-        ? namespace === target
-        : view.selectNamespaces(namespaceSelector).includes(target)
+      return namespaceSelector === undefined ? namespace === target : view.selectsNamespace(namespaceSelector, target)
     })
   return view.hostServices
     .flatMap((service) => (isSelected(service.namespace) ? service.traffic : []))
@@ -361,7 +372,7 @@ function matchesServerPeer(
       return [...server.clusterIPs, ...server.addresses].some((address) => isInIpBlock(address, ipBlock))
     if (server.role !== 'dns' || !matchesLabels(labelSelectorOf(podSelector), DNS_PODS.labels)) return false
     if (namespaceSelector === undefined) return namespace === DNS_PODS.namespace
-    return view.selectNamespaces(namespaceSelector).includes(DNS_PODS.namespace)
+    return view.selectsNamespace(namespaceSelector, DNS_PODS.namespace)
   })
 }
 

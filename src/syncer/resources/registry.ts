@@ -32,6 +32,7 @@ import { withAnnotationChecks } from './publishing/annotations.ts'
 import type { CustomRules } from '../policy/custom-resource-rules.ts'
 import type { HostRules } from '../policy/host-rules.ts'
 import { withPatches } from './patched.ts'
+import { withBudget } from './budgeted.ts'
 
 export const descriptors = {
   Pod: withGenerationCheck(pods, hasUnobservedChange),
@@ -99,7 +100,7 @@ function withCustom(rules: CustomRules): Kinds {
   const all: Record<string, Descriptor> = { ...descriptors }
   for (const [definition, rule] of Object.entries(rules))
     all[definition] = withGenerationCheck(withAnnotationChecks(createCustomDescriptor(definition, rule)))
-  for (const [kind, descriptor] of Object.entries(all)) all[kind] = withPatches(descriptor)
+  for (const [kind, descriptor] of Object.entries(all)) all[kind] = withBudget(withPatches(descriptor))
   // A custom resource uses its CRD name as its kind, in every record that is keyed by kind.
   const custom = Object.keys(rules) as SyncedKind[]
   return {

@@ -15,6 +15,11 @@ import {
   type PatchStep,
 } from '../translate/patches.ts'
 import { describePatched, translateFailure, translatePatched } from './patched.ts'
+import { WorkBudgetError } from '../../machinery/work-budget.ts'
+import { tryTranslation } from '../translate/budget.ts'
+
+export const MAX_WARNINGS = 32
+const MAX_WARNING_LENGTH = 4096
 
 export interface TranslationResult {
   readonly object: KubeObject | undefined
@@ -24,6 +29,8 @@ export interface TranslationResult {
   readonly absent?: boolean
   /** Whether `spec.isolation.limits` keeps the object off the host. */
   readonly isHeldBack?: true
+  /** Whether the translation has exceeded its work budget or its size limit. */
+  readonly isOverBudget?: true
   /** The labels and annotations that `object` lacks because of their limits. */
   readonly omitted?: OmittedKeys
 }
@@ -39,6 +46,23 @@ export function translateToHost(
   source: KubeObject,
   host?: KubeObject,
 ): TranslationResult {
+  const result = tryTranslation(() => translate(view, kind, source, host))
+  if (!(result instanceof WorkBudgetError))
+    return result.warnings.length === 0 ? result : { ...result, warnings: limitWarnings(result.warnings) }
+  const absent = 'absent' in translateFailure(result.message, source, host)
+  return { object: undefined, warnings: [result.message], absent, isOverBudget: true }
+}
+
+/** Each warning becomes an event, and an object can have one for each item of a list. */
+function limitWarnings(warnings: readonly string[]): string[] {
+  const shown = warnings
+    .slice(0, MAX_WARNINGS)
+    .map((text) => (text.length > MAX_WARNING_LENGTH ? `${text.slice(0, MAX_WARNING_LENGTH)} [truncated]` : text))
+  const more = warnings.length - shown.length
+  return more === 0 ? shown : [...shown, `the object has ${more} more warnings: correct the others to see them`]
+}
+
+function translate(view: TenantView, kind: SyncedKind, source: KubeObject, host?: KubeObject): TranslationResult {
   const descriptor = kindsOf(view.rules).of(kind)
   const { object: patched, failure } = applyPatches(view, kind, source)
   const translation =

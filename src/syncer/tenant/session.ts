@@ -5,12 +5,15 @@ import { TrustBundleWatch } from '../resources/projected/bundle-watch.ts'
 import type { Tenant } from '../types.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { CertificateRequests } from '../resources/projected/certificate-requests.ts'
-import type { CertificateUse } from '../resources/projected/certificate-use.ts'
+import { type CertificateUse, certificateUses } from '../resources/projected/certificate-use.ts'
 import type { TokenUse } from '../resources/projected/token-use.ts'
 import type { TrustUse } from '../resources/projected/trust-use.ts'
 import { OutdatedPods } from '../resources/pod/outdated.ts'
 import type { HostUsage } from '../throttle/host-usage.ts'
 import { CachedTenantView, type HostSide } from './view.ts'
+import { Pacer } from '../throttle/pacer.ts'
+import { tryTranslation } from '../translate/budget.ts'
+import { WorkBudgetError } from '../../machinery/work-budget.ts'
 
 /** The work that a session can queue. */
 export interface SessionEvents {
@@ -28,10 +31,18 @@ export interface SessionEvents {
   volume(name: string): void
   /** Classes or other mirrored objects have changed in the virtual cluster. */
   classes(): void
+  /** Runs `run` later, once for all calls with this key until then. A burst of changes then passes over many objects once. */
+  coalesce(key: string, run: () => void): void
 }
+
+/** Informers report many objects in one tick, so an object whose references need more steps is left to its sync. */
+const MAX_HANDLER_STEPS = 5000
+
+const getUserKey = (kind: SyncedKind, namespace: string, name: string): string => `${kind}/${namespace}/${name}`
 
 export class Session extends CachedTenantView {
   readonly outdatedPods = new OutdatedPods()
+  readonly pacer = new Pacer()
   readonly bundles: TrustBundleWatch
   readonly certificates: CertificateRequests
   /** Queues work for the tenant. Undefined until its caches are filled and watched. */
@@ -47,12 +58,21 @@ export class Session extends CachedTenantView {
   /** The number of the tenant's work items in flight. */
   inFlight = 0
   readonly #stops: (() => void)[] = []
+  /** The objects whose `uses` has exceeded its budget. They keep the references that they had. */
+  readonly #unknownUsers = new Set<string>()
   #stopped = false
 
   constructor(tenant: Tenant, host: HostSide) {
     super(tenant, host)
-    this.bundles = new TrustBundleWatch(tenant.client, (use) => this.events?.trust(use))
-    this.certificates = new CertificateRequests(tenant.client, (use) => this.events?.certificate(use))
+    this.bundles = new TrustBundleWatch(tenant.client, () =>
+      this.events?.coalesce('trust', () => this.bundles.uses().forEach((use) => this.events?.trust(use))),
+    )
+    this.certificates = new CertificateRequests(tenant.client, (namespace, name) =>
+      this.events?.coalesce(`certificates/${namespace}/${name}`, () => {
+        const pod = this.get('Pod', namespace, name)
+        for (const use of pod === undefined ? [] : certificateUses(pod)) this.events?.certificate(use)
+      }),
+    )
   }
 
   /** True after `stop`. Work that is still in flight must not write any more. */
@@ -68,14 +88,42 @@ export class Session extends CachedTenantView {
 
   /** Records what the `uses` of an object's descriptor names, and queues the objects that became needed or unneeded. */
   updateUses(kind: SyncedKind, object: KubeObject, gone: boolean, events: SessionEvents): void {
-    const { uses } = this.kinds.of(kind)
-    if (uses === undefined) return
-    const keys = new Set(gone ? [] : uses(object, this))
-    const user = `${kind}/${object.metadata.namespace ?? ''}/${object.metadata.name!}`
-    for (const key of this.references.set(user, keys)) {
-      const [used, namespace, name] = key.split('/') as [SyncedKind, string, string]
-      events.down(used, namespace, name)
+    const { namespace = '', name = '' } = object.metadata
+    if (this.kinds.of(kind).uses === undefined) return
+    if (!this.#setUses(kind, namespace, name, gone ? undefined : object, MAX_HANDLER_STEPS))
+      events.down(kind, namespace, name)
+  }
+
+  hasUnknownUses(kind: SyncedKind, namespace: string, name: string): boolean {
+    return this.#unknownUsers.size > 0 && this.#unknownUsers.has(getUserKey(kind, namespace, name))
+  }
+
+  /** Repeats `updateUses` with the whole budget of a translation. */
+  completeUses(kind: SyncedKind, namespace: string, name: string): void {
+    this.#setUses(kind, namespace, name, this.get(kind, namespace, name))
+  }
+
+  completeAllUses(): void {
+    for (const key of this.#unknownUsers) this.completeUses(...(key.split('/') as [SyncedKind, string, string]))
+  }
+
+  /** Whether ConfigMaps and Secrets may have users that `references` lacks. */
+  async mayHaveUnknownUsers(): Promise<boolean> {
+    return this.#unknownUsers.size > 0 || this.caches.mayHaveUnknownUsers()
+  }
+
+  /** Returns false if the budget is exceeded. */
+  #setUses(kind: SyncedKind, namespace: string, name: string, object?: KubeObject, maxSteps?: number): boolean {
+    const user = getUserKey(kind, namespace, name)
+    const keys = object === undefined ? [] : tryTranslation(() => this.kinds.of(kind).uses!(object, this), maxSteps)
+    if (keys instanceof WorkBudgetError) {
+      this.#unknownUsers.add(user)
+      return false
     }
+    this.#unknownUsers.delete(user)
+    for (const key of this.references.set(user, new Set(keys)))
+      this.events?.down(...(key.split('/') as [SyncedKind, string, string]))
+    return true
   }
 
   /** Registers functions that `stop` calls. */

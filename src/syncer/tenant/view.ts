@@ -41,6 +41,22 @@ import type { HostAddresses } from '../policy/network-isolation.ts'
 import { toLinkedServices } from '../resources/service/traits.ts'
 import { traitsOf } from '../resources/traits.ts'
 import type { NetworkPolicy } from '../../machinery/types/generated/kinds.ts'
+import { chargeWork, type Cost, runOutsideBudget } from '../../machinery/work-budget.ts'
+
+const CLASSES_COST: Cost = {
+  cause: 'looking up the default class for each claim',
+  fix: 'set spec.storageClassName in the claims, or delete unused classes',
+}
+
+const KEYS_COST: Cost = {
+  cause: 'reading the keys of the sources in envFrom',
+  fix: 'use fewer sources, or sources with fewer keys',
+}
+
+const NAMESPACES_COST: Cost = {
+  cause: 'matching each namespaceSelector against all namespaces',
+  fix: 'use fewer or shorter selectors, or list the namespaces by name',
+}
 
 /** The host lookups that a session needs. */
 export interface HostSide {
@@ -152,7 +168,9 @@ export class CachedTenantView implements TenantView {
   }
 
   keysOf(kind: 'ConfigMap' | 'Secret', namespace: string, name: string): readonly string[] {
-    return Object.keys(this.get(kind, namespace, name)?.data ?? {})
+    const keys = Object.keys(this.get(kind, namespace, name)?.data ?? {})
+    chargeWork(keys.length * 16, KEYS_COST)
+    return keys
   }
 
   hasCopy(namespace: string, generated: GeneratedSecret, { metadata }: KubeObject): boolean {
@@ -172,11 +190,18 @@ export class CachedTenantView implements TenantView {
     return this.#host.isDue(addresses)
   }
 
+  selectsNamespace(selector: LabelSelectorObject, name: string): boolean {
+    const namespace = this.namespaces.get('', name)
+    return namespace !== undefined && matchesLabels(labelSelectorOf(selector), namespace.metadata.labels)
+  }
+
   selectNamespaces(selector: LabelSelectorObject): readonly string[] {
     const parsed = labelSelectorOf(selector)
-    return this.namespaces
-      .list()
-      .filter(({ metadata }) => matchesLabels(parsed, metadata.labels))
+    // One charge for the whole match, so that the message names the field.
+    const all = runOutsideBudget(() => this.namespaces.list())
+    const steps = parsed.requirements.reduce((sum, { values }) => sum + 4 + values.length, 12)
+    chargeWork(all.length * steps, NAMESPACES_COST)
+    return runOutsideBudget(() => all.filter(({ metadata }) => matchesLabels(parsed, metadata.labels)))
       .map(({ metadata }) => metadata.name!)
       .sort()
   }
@@ -204,7 +229,9 @@ export class CachedTenantView implements TenantView {
   }
 
   defaultClass(kind: ClassKind): string | undefined {
-    return findNewestDefault(this.caches.classes[kind].list(), classAnnotations(kind))
+    const classes = this.caches.classes[kind].list()
+    for (const { metadata } of classes) chargeWork(8 + 8 * Object.keys(metadata.annotations ?? {}).length, CLASSES_COST)
+    return findNewestDefault(classes, classAnnotations(kind))
   }
 
   podOf(namespace: string, hostName: string): { readonly name: string; readonly uid: string } | undefined {

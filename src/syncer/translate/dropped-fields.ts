@@ -1,6 +1,7 @@
 /**
  * Finds the fields that the host dropped. An API server silently drops fields that it does not know or has disabled.
  */
+import { createLookup } from './lookups.ts'
 
 /** Returns the paths of requested fields that are missing, such as `spec.hostUsers`. Empty values are ignored. */
 export function findDroppedFields(requested: unknown, stored: unknown, path: string): string[] {
@@ -51,10 +52,15 @@ function collect(requested: unknown, stored: unknown, path: string, out: string[
   }
 }
 
+/** Requested items with the same name are all compared with one stored item, and so with its lists. */
+const lookups = new WeakMap<readonly unknown[], (name: string) => unknown>()
+
 function collectItems(requested: readonly unknown[], stored: readonly unknown[], path: string, out: string[]): void {
+  const findStored = lookups.get(stored) ?? createLookup(stored, nameOf)
+  lookups.set(stored, findStored)
   for (const [index, item] of requested.entries()) {
     const name = nameOf(item)
-    if (name !== undefined) collect(item, stored.find((one) => nameOf(one) === name) ?? item, `${path}[${name}]`, out)
+    if (name !== undefined) collect(item, findStored(name) ?? item, `${path}[${name}]`, out)
     // Unnamed items are matched by position, unless the host has changed the length of the list.
     else if (stored.length === requested.length) collect(item, stored[index], `${path}[${index}]`, out)
   }

@@ -50,8 +50,8 @@ export function toTenantEvent(
   return out
 }
 
-/** Matches text that may be a sealed name (./placement.ts). */
-const SEALED_NAME_PATTERN = /[a-z0-9][-a-z0-9.]*-[0-9a-f]{10}(?![-a-z0-9])/g
+/** Captures text that may be a sealed name (./placement.ts). The alternative skips any other word, or each of its characters would start a search. */
+const SEALED_NAME_PATTERN = /([a-z0-9][-a-z0-9.]*-[0-9a-f]{10}(?![-a-z0-9]))|[a-z0-9][-a-z0-9.]*/g
 
 /**
  * Replaces host names in a message with the tenant's: first the object's own, longest first, then those it refers to.
@@ -66,7 +66,7 @@ export function translateMessage(text: string, host: KubeObject, object: KubeObj
     .replaceAll(`snapcontent-${host.metadata.uid}`, `snapcontent-${object.metadata.uid}`)
     .replaceAll(`${hostNamespace}/${host.metadata.name!}`, `${namespace}/${object.metadata.name!}`)
     .replaceAll(host.metadata.name!, object.metadata.name!)
-    .replace(SEALED_NAME_PATTERN, (name) => placement.unsealName(namespace, name) ?? name)
+    .replace(SEALED_NAME_PATTERN, (word, name?: string) => (name && placement.unsealName(namespace, name)) ?? word)
   // The name of a shared namespace may be an ordinary word of the message. A generated name cannot be one.
   return placement.mode === 'single' || namespace === '' ? named : named.replaceAll(hostNamespace, namespace)
 }

@@ -14,6 +14,7 @@ import { filterAnnotations, buildHostLabels, getPatchedLabels, translateLabelKey
 import { isOwnershipKey, PATCH_RECORD, type PatchedMetadata } from '../policy/host-keys.ts'
 import { matches } from '../policy/host-rules.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
+import { checkTranslatedSize } from './budget.ts'
 
 const FORMAT_VERSION = '2'
 
@@ -62,6 +63,7 @@ export interface MetadataResult {
  * @param source the tenant's object
  * @param extra additional annotations that the syncer sets
  * @param host the host object, if it exists
+ * @throws WorkBudgetError if no host would accept the object
  */
 export function applyMetadata(
   descriptor: Pick<Descriptor, 'hostLabels' | 'hostAnnotations' | 'parts'>,
@@ -71,6 +73,7 @@ export function applyMetadata(
   extra: StringMap = {},
   host?: KubeObject,
 ): MetadataResult {
+  checkTranslatedSize({ ...desired, metadata: { annotations: extra } })
   const { tenant } = view
   const own = buildIdentityMetadata(source, tenant)
   const filtered = filterAnnotations(view, descriptor.hostAnnotations === 'translated' ? { metadata: {} } : source)
@@ -174,9 +177,10 @@ export function touchedSince(desired: KubeObject, host: KubeObject): IsPartChang
   }
 }
 
-/** Whether a part of the spec had this value when the host object was last written. */
-export function isLastApplied(host: KubeObject, part: string, value: unknown): boolean {
-  return parsePartHashes(host)?.[`spec/${part}`] === digest(value, 8)
+/** Returns a function that reports whether a part of the spec had a value when the host object was last written. */
+export function readLastApplied(host: KubeObject): (part: string, value: unknown) => boolean {
+  const parts = parsePartHashes(host)
+  return (part, value) => parts?.[`spec/${part}`] === digest(value, 8)
 }
 
 /** Whether the tenant's object is unchanged since the host object was last written. */

@@ -4,10 +4,11 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { NamespaceQuotaError } from '../host/namespace-quota.ts'
 import type { EventReason } from './warning-events.ts'
+import { BUDGET_EXCEEDED_REASON } from '../../machinery/work-budget.ts'
 
 /** `SyncDelayed` often clears without help, so it is reported after a grace period. The other reasons are reported at once. */
 export interface Blocker {
-  readonly reason: Extract<EventReason, 'NotSynced' | 'SyncError' | 'SyncDelayed'>
+  readonly reason: Extract<EventReason, 'NotSynced' | 'SyncError' | 'SyncDelayed' | typeof BUDGET_EXCEEDED_REASON>
   readonly message: string
   /** Whether the cause is `spec.isolation.quota` or `spec.isolation.limits`. */
   readonly isHeldBack?: true
@@ -21,6 +22,8 @@ export interface Subject extends Blocker {
 export const delayed = (message: string): Blocker => ({ reason: 'SyncDelayed', message })
 
 export const holdBack = (message: string): Blocker => ({ ...delayed(message), isHeldBack: true })
+
+export const overBudget = (message: string): Blocker => ({ reason: BUDGET_EXCEEDED_REASON, message })
 
 export const THROTTLED = delayed(
   "the host's scheduler has not yet processed earlier pods of this virtual cluster, and this pod is queued behind them; if this lasts, ask the host administrator to check the scheduler",

@@ -35,8 +35,8 @@ export interface HostQuotaOptions {
   /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
   getOverheads(): NonNullable<ClusterQuota['overheads']>
-  /** Whether the syncer has created a host object for its own use. */
-  isAuxiliary(kind: SyncedKind, host: KubeObject): boolean
+  /** Whether the syncer has created a host object as a part of another one, such as the Secret with a pod's tokens. */
+  isCountedElsewhere(kind: SyncedKind, host: KubeObject): boolean
 }
 
 interface TenantObject {
@@ -167,7 +167,7 @@ export class HostQuota {
   }
 
   #isCounted(kind: SyncedKind, host: KubeObject, { name }: Identity): boolean {
-    return !isGenerated(kind, name) && !this.#options.isAuxiliary(kind, host)
+    return !isGenerated(kind, name) && !this.#options.isCountedElsewhere(kind, host)
   }
 
   #requeue(tenant: string, kind: SyncedKind, { heldBack }: HostUsage): void {

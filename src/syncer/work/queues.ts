@@ -23,6 +23,8 @@ export type Work =
   | { readonly what: 'ranges'; readonly session: Session }
   | { readonly what: 'classes'; readonly session: Session }
   | { readonly what: 'sharedServices'; readonly session: Session }
+  /** Queues the objects that one or several changes affect. */
+  | { readonly what: 'fanOut'; readonly session: Session; readonly run: () => void }
   /** Marks the end of a tenant's initial sync. */
   | { readonly what: 'initialSyncDone'; readonly session: Session }
   | { readonly what: 'volume'; readonly session: Session; readonly name: string }
@@ -210,6 +212,11 @@ export class Queues {
   /** Queues the sync of the rules `hostServices` and `publishedServices`. */
   addSharedServices(session: Session): void {
     this.#add(this.#queues.up, 'SharedServices', { what: 'sharedServices', session })
+  }
+
+  /** Queues work that queues other work. It makes no request, so it does not wait behind the work for the host. */
+  addFanOut(session: Session, key: string, run: () => void): void {
+    this.#add(this.#queues.up, `FanOut/${key}`, { what: 'fanOut', session, run })
   }
 
   /** Queues the marker that ends a tenant's initial sync. */

@@ -4,6 +4,7 @@ import type { Client } from '../../client/contract.ts'
 import { createEventRecorder, type RecordOnceOptions } from '../../client/events.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Session } from '../tenant/session.ts'
+import { BUDGET_EXCEEDED_REASON } from '../../machinery/work-budget.ts'
 
 /** The event reasons and their meanings. docs/reference/conditions-and-events.md is generated from them. */
 export const SYNCER_EVENT_REASONS = {
@@ -18,6 +19,8 @@ export const SYNCER_EVENT_REASONS = {
   SyncError: 'the host rejects the object, or a foreign object has its name; the syncer retries',
   VolumeRetained:
     'on a PersistentVolume or VolumeSnapshotContent: the host has data whose claim or snapshot the cluster lacks, after a restore of either',
+  [BUDGET_EXCEEDED_REASON]:
+    'the translation of the object needs too much work, or its result is too large; the message names the field, and an existing host object stays as it is',
   WriteRejected:
     'a webhook, a policy or a quota of the virtual cluster rejects a write of the syncer, such as a status; the syncer retries',
 } as const
@@ -28,7 +31,12 @@ export type EventReason = keyof typeof SYNCER_EVENT_REASONS
 export type RecordWarning = (session: Session, object: KubeObject, reason: EventReason, message: string) => void
 
 /** Reasons that keep an object or a change off the host. The object's top-level owner gets these events too. */
-export const BLOCKING_REASONS: ReadonlySet<string> = new Set<EventReason>(['NotSynced', 'SyncDelayed', 'SyncError'])
+export const BLOCKING_REASONS: ReadonlySet<string> = new Set<EventReason>([
+  'NotSynced',
+  'SyncDelayed',
+  'SyncError',
+  BUDGET_EXCEEDED_REASON,
+])
 
 /** Records an event of the syncer in a virtual cluster: see `EventRecorder.recordOnce`. @param now milliseconds since the epoch */
 export function recordSyncerEvent(

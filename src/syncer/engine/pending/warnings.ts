@@ -4,6 +4,7 @@ import type { Client } from '../../../client/contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { BLOCKING_REASONS, recordSyncerEvent, type EventReason } from '../../work/warning-events.ts'
 import { findTopOwner, ownerReferenceOf } from './owners.ts'
+import { BUDGET_EXCEEDED_REASON } from '../../../machinery/work-budget.ts'
 
 /** For this time, further replicas with the same problem cause no further request about their owner. */
 const OWNER_MEMORY_MS = 30_000
@@ -14,6 +15,8 @@ export class WarningReporter {
   readonly #onError: (error: unknown) => void
   /** By tenant: when an owner was last given a message, the oldest first. */
   readonly #recent = new WeakMap<Client, Map<string, number>>()
+  /** The number of reports about objects that have exceeded their work budget. */
+  budgetsExceeded = 0
 
   constructor(clock: Pick<Clock, 'now' | 'steady'>, onError: (error: unknown) => void) {
     this.#clock = clock
@@ -26,6 +29,7 @@ export class WarningReporter {
    * @param renew whether an existing event with this message becomes the object's latest again
    */
   async record(client: Client, object: KubeObject, reason: EventReason, message: string, renew = false): Promise<void> {
+    if (reason === BUDGET_EXCEEDED_REASON) this.budgetsExceeded++
     const writes = [recordSyncerEvent(client, object, { reason, message, renew }, this.#clock.now())]
     if (BLOCKING_REASONS.has(reason)) writes.push(this.#recordOnOwner(client, object, reason, message))
     await Promise.all(writes.map((write) => write.catch(this.#onError)))
@@ -40,7 +44,7 @@ export class WarningReporter {
     if (!this.#remember(client, `${reference.uid}/${problem}`)) return
     const owner = await findTopOwner(client, object)
     if (owner === undefined) return
-    const event = { reason, message: `${object.kind!} ${name}: ${message}`, key: problem, renew: true }
+    const event = { reason, message: `${object.kind!} ${name}: ${message}`, key: problem, renew: true } as const
     await recordSyncerEvent(client, owner, event, this.#clock.now())
   }
 

@@ -6,7 +6,11 @@
  * change. The virtual cluster evicts pods for the tenant's `NoExecute` taints, and the host for its own. A tenant that
  * has a DaemonSet sees every node that accepts its pods.
  */
-import { formatHostTaints, HOST_TAINTS_ANNOTATION, isHostTaint } from '../../../controllers/eviction/host-taints.ts'
+import {
+  formatHostTaints,
+  HOST_TAINTS_ANNOTATION,
+  withoutHostTaints,
+} from '../../../controllers/eviction/host-taints.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { StringMap } from '../../../machinery/object.ts'
@@ -103,7 +107,7 @@ export function getTenantLabels({ metadata }: NodeObject): StringMap {
 /** Returns the taints that the tenant added to a mirrored node. */
 export function getTenantTaints(mirrored: NodeObject): readonly Taint[] {
   const taints: readonly Taint[] = mirrored.spec?.taints ?? []
-  return taints.filter((taint) => taint.key !== NOT_READY_TAINT && !isHostTaint({ metadata: mirrored.metadata }, taint))
+  return withoutHostTaints({ metadata: mirrored.metadata }, taints).filter(({ key }) => key !== NOT_READY_TAINT)
 }
 
 /** Whether the tenant has customised a mirrored node. Such a node is kept for as long as the host node exists. */

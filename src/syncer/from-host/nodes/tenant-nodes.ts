@@ -6,12 +6,23 @@ import type { Node, Taint, Toleration } from '../../../controllers/objects.ts'
 import { workloads } from '../../../controllers/resources.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import { equalJson } from '../../../machinery/equality.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
+import { type KubeObject, getNamespacedName } from '../../../machinery/object.ts'
 import { listDeclaredResources } from '../../translate/node-resources.ts'
 import { getTenantLabels, getTenantTaints } from './mirrored-node.ts'
 import type { LabelledNodes } from '../../types.ts'
 import type { NodeObject, PartialObject } from '../../policy/partial-object.ts'
 import type { DaemonSet } from '../../../machinery/types/generated/kinds.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+
+const LABELS_COST: Cost = {
+  cause: 'reading the labels of nodes for spec.nodeSelector and spec.affinity.nodeAffinity',
+  fix: 'give the nodes fewer labels',
+}
+
+const TAINTS_COST: Cost = {
+  cause: 'matching spec.tolerations against the taints of nodes',
+  fix: 'use fewer tolerations or taints',
+}
 
 const CLOSED_INDEX = 'closing'
 const NONE: ReadonlySet<string> = new Set()
@@ -37,6 +48,7 @@ export class TenantNodes implements LabelledNodes {
   /** Cached until a mirrored node changes. */
   #keys: ReadonlySet<string> | undefined
   #declared: readonly NodeObject[] | undefined
+  #own: { readonly ofHost: ReadonlySet<string>; readonly names: ReadonlySet<string> } | undefined
   readonly #hostResources: () => ReadonlySet<string>
 
   /**
@@ -56,10 +68,7 @@ export class TenantNodes implements LabelledNodes {
     const out: string[] = []
     for (const node of this.#informer.byIndex(CLOSED_INDEX, 'yes'))
       // A host node is also closed if a private node has the same name, because their pods could not be told apart.
-      if (
-        this.#isHostNode(node) &&
-        (!isMirroredNode(node) || getBlockingTaints(node).some((taint) => !tolerates(tolerations, taint)))
-      )
+      if (this.#isHostNode(node) && (!isMirroredNode(node) || hasUntoleratedTaint(node, tolerations)))
         out.push(node.metadata.name!)
     return out
   }
@@ -74,9 +83,11 @@ export class TenantNodes implements LabelledNodes {
   /** Names of the tenant-declared resources that no host node has. */
   get ownResources(): ReadonlySet<string> {
     const { declaring } = this
-    return declaring.length === 0
-      ? NONE
-      : new Set(declaring.flatMap(listDeclaredResources)).difference(this.#hostResources())
+    if (declaring.length === 0) return NONE
+    const ofHost = this.#hostResources()
+    if (this.#own?.ofHost !== ofHost)
+      this.#own = { ofHost, names: new Set(declaring.flatMap(listDeclaredResources)).difference(ofHost) }
+    return this.#own.names
   }
 
   /** The mirrored nodes on which the tenant has declared resources. */
@@ -93,6 +104,7 @@ export class TenantNodes implements LabelledNodes {
         ...host.metadata.labels,
         ...(mirrored !== undefined && isMirroredNode(mirrored) && getTenantLabels(mirrored)),
       }
+      chargeWork(Object.keys(labels).length * 40, LABELS_COST)
       return { ...host, metadata: { ...host.metadata, labels } } as Node
     })
   }
@@ -112,12 +124,15 @@ export class TenantNodes implements LabelledNodes {
 
   /** Reports changes to `events`. Returns a function that stops the watch. */
   watch(events: NodeEvents): () => void {
+    /** The DaemonSets that target the host's nodes. */
+    const onHost = new Set<string>()
     const stops = [
       this.#informer.onEvent((event) => {
         const { type, object } = event
         const name = object.metadata.name!
         this.#keys = undefined
         this.#declared = undefined
+        this.#own = undefined
         if (type === 'update' && isSameNode(event.old, object)) return
         // A new node may be unused: its pods were deleted while the syncer was stopped, or the binding that needed it
         // failed.
@@ -131,10 +146,11 @@ export class TenantNodes implements LabelledNodes {
           events.choice()
       }),
       this.daemonSets.onEvent(({ type, object }) => {
-        if (targetsPrivateNodes(object)) return
-        const left = this.daemonSets.list().filter((set) => !targetsPrivateNodes(set)).length
-        if (type === 'add' && left === 1) events.all(0)
-        if (type === 'delete' && left === 0) events.all(NODE_RETENTION_MS)
+        const before = onHost.size
+        if (type === 'delete' || targetsPrivateNodes(object)) onHost.delete(getNamespacedName(object))
+        else onHost.add(getNamespacedName(object))
+        if (before === 0 && onHost.size > 0) events.all(0)
+        if (before > 0 && onHost.size === 0) events.all(NODE_RETENTION_MS)
       }),
     ]
     return () => {
@@ -175,4 +191,12 @@ function isSameNode(old: NodeObject, now: NodeObject): boolean {
 function getBlockingTaints(node: NodeObject): Taint[] {
   const taints = getTenantTaints(node).filter(({ effect }) => effect !== 'PreferNoSchedule')
   return node.spec?.unschedulable === true ? [...taints, CORDON] : taints
+}
+
+function hasUntoleratedTaint(node: NodeObject, tolerations: readonly Toleration[]): boolean {
+  chargeWork((node.spec?.taints?.length ?? 0) * 8, TAINTS_COST)
+  return getBlockingTaints(node).some((taint) => {
+    chargeWork(tolerations.length * 2, TAINTS_COST)
+    return !tolerates(tolerations, taint)
+  })
 }

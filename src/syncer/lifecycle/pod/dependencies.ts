@@ -3,6 +3,7 @@ import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { getAwaitedResources, waitsForScheduler } from '../../resources/pod/binding.ts'
 import type { TenantView } from '../../types.ts'
 import { delayed, type Blocker } from '../../work/blocker.ts'
+import { createNameLookup } from '../../translate/lookups.ts'
 
 export function findPodDependency(view: TenantView, pod: Pod): Blocker {
   if (waitsForScheduler(pod, view.rules))
@@ -16,9 +17,9 @@ export function findPodDependency(view: TenantView, pod: Pod): Blocker {
     const what = `the pod waits for the scheduler of the virtual cluster, because it requests the tenant-defined resources ${awaited.join(', ')}`
     return delayed(why === undefined ? what : `${what}: ${why}`)
   }
-  const created = pod.status?.resourceClaimStatuses ?? []
+  const findCreated = createNameLookup(pod.status?.resourceClaimStatuses)
   const template = (pod.spec.resourceClaims ?? []).find(
-    (claim) => claim.resourceClaimName === undefined && !created.some(({ name }) => name === claim.name),
+    (claim) => claim.resourceClaimName === undefined && findCreated(claim.name) === undefined,
   )?.resourceClaimTemplateName
   return template === undefined
     ? delayed('the pod waits for an object that it refers to, which is not on the host yet')

@@ -12,12 +12,12 @@ import type { SyncedKind } from '../../resources/registry.ts'
 import { certificateKey, certificateUses, parseCertificateKey } from '../../resources/projected/certificate-use.ts'
 import { parseTokenKey, tokenKey, tokenUses } from '../../resources/projected/token-use.ts'
 import { parseTrustKey, trustKey, trustUses } from '../../resources/projected/trust-use.ts'
-import { listAnnotatedData } from '../../resources/publishing/pod-annotations.ts'
 import { needsSync } from '../../tenant/changes.ts'
 import { queueObjects, type Session, type SessionEvents } from '../../tenant/session.ts'
 import type { TenantHooks } from '../hooks.ts'
 import { findPodDependency } from './dependencies.ts'
 import { applyPatches } from '../../resources/translation.ts'
+import { listAnnotatedData } from '../../resources/publishing/annotation-references.ts'
 
 /** Index of pods by `spec.nodeName`. */
 export const NODE_INDEX = 'node'
@@ -42,7 +42,8 @@ export const podHooks: TenantHooks<Pod> = {
     const old = event.type === 'update' ? event.old : undefined
     const gone = event.type === 'delete'
     if (gone) session.outdatedPods.forget(pod)
-    if (old === undefined || !isOnlyBound(old, pod)) updateReferences(session, pod, gone, events)
+    if (old === undefined || !isOnlyBound(old, pod) || isTerminal(old) !== isTerminal(pod))
+      updateReferences(session, pod, gone, events)
     const leavesQuota =
       session.isolation.quota !== undefined && old !== undefined && !isTerminal(old) && isTerminal(pod)
     if (leavesQuota || old === undefined || needsSync('Pod', old, pod))
@@ -93,6 +94,8 @@ function updateReferences(session: Session, source: Pod, gone: boolean, events: 
     for (const name of references.secrets) keys.add(`Secret/${namespace}/${name}`)
     if (session.rules.workloadIdentity !== undefined) keys.add(`ServiceAccount/${namespace}/${getAccountName(pod)}`)
     for (const key of listAnnotatedData(session, pod)) keys.add(key)
+    // A pod that has ended no longer counts in the quota, so it keeps no objects of the syncer.
+    if (isTerminal(source)) continue
     for (const use of trustUses(pod)) keys.add(`Trust/${namespace}/${trustKey(use)}`)
     for (const use of tokenUses(pod)) keys.add(`Token/${namespace}/${tokenKey(use)}`)
     for (const use of certificateUses(pod)) keys.add(`Certificate/${namespace}/${certificateKey(use)}`)

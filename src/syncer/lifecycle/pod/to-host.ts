@@ -130,6 +130,8 @@ function awaitServices(context: HookContext, session: Session, pod: Pod): Blocke
   for (const service of services) {
     const serviceName = service.metadata.name!
     const pending = context.getPending(session, 'Service', namespace, serviceName)
+    // The pod already waits for another Service, so this one needs no translation.
+    if (pending === undefined && awaited !== undefined) continue
     if (pending === undefined && translateToHost(session, 'Service', service).object === undefined) continue
     const decision = decideAboutService(pending, now)
     if (decision === 'retry') requeue('Service', serviceName, 0)

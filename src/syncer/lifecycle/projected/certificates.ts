@@ -9,7 +9,6 @@ import { resources } from '../../../client/resources.ts'
 import type { Clock } from '../../../client/clock.ts'
 import type { Condition } from '../../../machinery/conditions.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { isReason } from '../../../machinery/status.ts'
 import { newKey, stubRequest } from '../../../machinery/pki/new-request.ts'
 import type { RecordWarning } from '../../work/warning-events.ts'
 import type { Host } from '../../host/host.ts'
@@ -24,6 +23,7 @@ import {
   type CertificateUse,
 } from '../../resources/projected/certificate-use.ts'
 import type { Pod, Secret } from '../../../machinery/types/generated/kinds.ts'
+import { createProjectedObject, type ProjectedContext } from './objects.ts'
 
 const USE_ANNOTATION = `${DOMAIN}/certificate`
 /** The signer's refresh time, in milliseconds since the epoch. */
@@ -41,12 +41,14 @@ interface RequestStatus {
 }
 
 export class Certificates {
+  readonly #context: ProjectedContext
   readonly #host: Host
   readonly #clock: Pick<Clock, 'now' | 'steady'>
   readonly #recordWarning: RecordWarning
 
-  constructor(host: Host, clock: Pick<Clock, 'now' | 'steady'>, recordWarning: RecordWarning) {
-    this.#host = host
+  constructor(context: ProjectedContext, clock: Pick<Clock, 'now' | 'steady'>, recordWarning: RecordWarning) {
+    this.#context = context
+    this.#host = context.host
     this.#clock = clock
     this.#recordWarning = recordWarning
   }
@@ -135,11 +137,13 @@ export class Certificates {
         labels: { ...tenant.placement.labels(use.namespace), ...own.labels },
         annotations: { ...own.annotations, [USE_ANNOTATION]: certificateKey(use), ...renew },
       }
-      try {
-        await this.#host.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data })
-      } catch (error) {
-        if (!isReason(error, 'AlreadyExists')) throw error
-      }
+      await createProjectedObject(this.#context, session, {
+        apiVersion: 'v1',
+        kind: 'Secret',
+        metadata,
+        type: 'Opaque',
+        data,
+      })
     }
   }
 

@@ -7,7 +7,7 @@ import type { Certificates } from './certificates.ts'
 import { getGeneratedSecretOwner } from '../generated-secrets.ts'
 import type { Queues } from '../../work/queues.ts'
 import type { Session } from '../../tenant/session.ts'
-import type { Tokens } from './tokens.ts'
+import { type Tokens, isCountedToken } from './tokens.ts'
 import type { TrustBundles } from './trust-bundles.ts'
 import type { AuxiliaryObjects } from '../hooks.ts'
 
@@ -23,6 +23,10 @@ export function createAuxiliaryHooks(projected: Projected, queues: Queues): Auxi
     has: (host) =>
       (tokens.useOf(host) ?? trust.useOf(host) ?? certificates.useOf(host) ?? getGeneratedSecretOwner(host)) !==
       undefined,
+    isCountedElsewhere(host) {
+      const token = tokens.useOf(host)
+      return token === undefined ? getGeneratedSecretOwner(host) !== undefined : !isCountedToken(token)
+    },
     onChange(session, host, lost) {
       certificates.onSecretObserved(session, host)
       if (lost || getGeneratedSecretOwner(host) !== undefined) requeueOwner(projected, queues, session, host)

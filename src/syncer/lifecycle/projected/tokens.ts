@@ -21,15 +21,17 @@ import {
   parseTokenKey,
   tokenKey,
   tokenSecretName,
-  tokenUses,
   listPodTokens,
-  DEFAULT_TOKEN_SECONDS,
   type PodToken,
   type TokenUse,
+  usesToken,
 } from '../../resources/projected/token-use.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { isReferredByLegacyPod } from '../../resources/pod/legacy.ts'
 import type { NodeWriter } from '../node-writer.ts'
+import { DEFAULT_TOKEN_SECONDS } from '../../../apiserver/cluster-quota/projected.ts'
+import { createProjectedObject, type ProjectedContext } from './objects.ts'
+import { WorkBudgetError, type Cost } from '../../../machinery/work-budget.ts'
 
 const USE_ANNOTATION = 'tenantry.dev/token'
 /** Expiry time of the token that expires first. */
@@ -47,6 +49,9 @@ const MAX_CLOCK_SKEW_MS = 5 * 60_000
  */
 const SHORT_LIFETIME_MS = 60 * 60_000
 
+const MAX_SECRET_BYTES = 1 << 20
+const TOKENS_COST: Cost = { cause: 'issuing the tokens of spec.volumes', fix: 'use fewer tokens or shorter audiences' }
+
 /** Returns when a token is due for renewal. All times are milliseconds since the epoch. */
 export function computeRenewalTime(issued: number, expires: number): number {
   const lifetime = expires - issued
@@ -63,14 +68,19 @@ interface Issued {
   readonly expires: number
 }
 
+/** Whether a token Secret counts in the quota by itself: see apiserver/cluster-quota/projected.ts. */
+export const isCountedToken = ({ audience }: TokenUse): boolean => audience !== undefined
+
 export class Tokens {
+  readonly #context: ProjectedContext
   readonly #host: Host
   readonly #nodes: NodeWriter
   readonly #now: () => number
 
-  constructor(host: Host, nodes: NodeWriter, now: () => number) {
+  constructor(context: ProjectedContext, nodes: NodeWriter, now: () => number) {
+    this.#context = context
     this.#nodes = nodes
-    this.#host = host
+    this.#host = context.host
     this.#now = now
   }
 
@@ -169,11 +179,7 @@ export class Tokens {
       type: 'Opaque',
       data,
     }
-    try {
-      await this.#host.create(resources.secrets, secret)
-    } catch (error) {
-      if (!isReason(error, 'AlreadyExists')) throw error
-    }
+    await createProjectedObject(this.#context, session, secret, isCountedToken(use))
   }
 
   /** Returns undefined if the ServiceAccount or the pod no longer exists. */
@@ -181,6 +187,7 @@ export class Tokens {
     const shared = { key: 'token', audience: use.audience, seconds: DEFAULT_TOKEN_SECONDS }
     const data: Record<string, string> = {}
     let expires = Infinity
+    let bytes = 0
     const node = pod?.spec.nodeName
     // A restored pod had this token before, and cannot start without it.
     const isExempt = listUsers(session, use, pod).some(isRestored)
@@ -190,6 +197,8 @@ export class Tokens {
         const status = await this.#request(session, use, token, actor)
         data[token.key] = Buffer.from(status.token).toString('base64')
         expires = Math.min(expires, Date.parse(status.expirationTimestamp))
+        if ((bytes += status.token.length) > MAX_SECRET_BYTES)
+          throw new WorkBudgetError('the Secret', '1 MiB', TOKENS_COST)
       }
     } catch (error) {
       if (isReason(error, 'NotFound')) return undefined
@@ -215,9 +224,8 @@ export class Tokens {
 }
 
 function listUsers(session: Session, use: TokenUse, owner: Pod | undefined): Pod[] {
-  const key = tokenKey(use)
   const pods = owner === undefined ? session.informers.Pod.list(use.namespace) : [owner]
-  return pods.filter((pod) => tokenUses(pod).some((own) => tokenKey(own) === key))
+  return pods.filter((pod) => usesToken(pod, use))
 }
 
 const mayStart = (pod: Pod): boolean => !isTerminal(pod) && pod.metadata.deletionTimestamp === undefined

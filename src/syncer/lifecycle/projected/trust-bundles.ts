@@ -4,20 +4,22 @@
  */
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { isReason } from '../../../machinery/status.ts'
 import type { Host } from '../../host/host.ts'
 import { matchesValue } from '../../resources/data-digest.ts'
 import { annotations, DOMAIN, buildIdentityMetadata } from '../../identity.ts'
 import type { Session } from '../../tenant/session.ts'
 import { parseTrustKey, TRUST_KEY, trustKey, trustMapName, type TrustUse } from '../../resources/projected/trust-use.ts'
+import { createProjectedObject, type ProjectedContext } from './objects.ts'
 
 const USE_ANNOTATION = `${DOMAIN}/trust`
 
 export class TrustBundles {
+  readonly #context: ProjectedContext
   readonly #host: Host
 
-  constructor(host: Host) {
-    this.#host = host
+  constructor(context: ProjectedContext) {
+    this.#context = context
+    this.#host = context.host
   }
 
   /** Returns the use that a host ConfigMap serves, or undefined if it is not a trust bundle ConfigMap. */
@@ -36,7 +38,7 @@ export class TrustBundles {
     const { tenant, bundles } = session
     const namespace = tenant.placement.namespace(use.namespace)
     const name = trustMapName(tenant.uid, use)
-    const text = bundles.wanted(use) ? await bundles.select(use) : undefined
+    const text = bundles.wanted(use) ? await bundles.select(use, session.pacer) : undefined
     const existing = this.#host.informers.ConfigMap.get(namespace, name)
     if (text === undefined) {
       // Pods that need the bundle wait, as they do for any missing ConfigMap.
@@ -68,10 +70,6 @@ export class TrustBundles {
       },
       data,
     }
-    try {
-      await this.#host.create(resources.configmaps, object)
-    } catch (error) {
-      if (!isReason(error, 'AlreadyExists')) throw error
-    }
+    await createProjectedObject(this.#context, session, object)
   }
 }

@@ -8,7 +8,6 @@
  */
 import type { InformerEvent } from '../../../client/contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { Pod, Volume } from '../../../machinery/types/kinds.ts'
 import { isReason, StatusError } from '../../../machinery/status.ts'
 import type { EventReason } from '../../work/warning-events.ts'
 import type { Host } from '../../host/host.ts'
@@ -19,7 +18,7 @@ import { BlockedError, delayed, REPLACING, type Blocker } from '../../work/block
 import type { Session } from '../../tenant/session.ts'
 import { getConfirmedName, getVolumeName, isRetained, STORAGE_KINDS } from '../../resources/storage/host-storage.ts'
 import { isBinding, isReservedFor, matchRetained, type Binding } from '../../resources/storage/matching.ts'
-import { getBoundVolumeName, getRequestedVolumeName, type ClaimOrSnapshot } from '../../resources/storage/objects.ts'
+import { getBoundVolumeName, getRequestedVolumeName } from '../../resources/storage/objects.ts'
 import { describeLoss } from '../../resources/storage/loss.ts'
 import { hasOwner, isKept, release, type ReleaseOptions } from './release.ts'
 import { getMarkedUid, hasOwnMark, isOriginal, UseMarks } from './use-marks.ts'
@@ -29,6 +28,7 @@ import { ownerOf } from '../../resources/storage/mirrored-volume.ts'
 import { deleteVolume, getVolumeResource, recordBinding, setPhase, syncImportedContent } from './volumes.ts'
 import { isMirrored } from '../../resources/classes.ts'
 import type { StorageKind } from '../../types.ts'
+import { listClaimUsers, listSourceUsers } from './users.ts'
 
 export interface RetentionOptions {
   readonly host: Host
@@ -121,7 +121,7 @@ export class Retention {
     const volume = session.volume(name)
     if (bound || volume === undefined) return
     const { kind, uid } = ownerOf(volume)
-    this.#enqueueUnbound(session, kind)
+    queues.addFanOut(session, `unbound/${kind}`, () => this.#enqueueUnbound(session, kind))
     if (isMirrored(volume) && hasOwner(session, volume)) return
     try {
       if (!isMirrored(volume)) await syncImportedContent(session, volume)
@@ -223,13 +223,11 @@ export class Retention {
   /** Enqueues the pods, claims and snapshots that refer to a claim or snapshot and may be waiting for its host name. */
   #enqueueDependents(session: Session, namespace: string, name: string): void {
     const { queues } = this.#options
-    for (const { metadata, spec } of session.informers.Pod.list(namespace) as Pod[])
-      if (mountsClaim(metadata.name!, spec.volumes ?? [], name))
-        queues.addObject('down', session, 'Pod', namespace, metadata.name!)
+    for (const { metadata } of listClaimUsers(session, namespace, name))
+      queues.addObject('down', session, 'Pod', namespace, metadata.name!)
     for (const kind of STORAGE_KINDS)
-      for (const { metadata, spec } of session.informers[kind].list() as ClaimOrSnapshot[])
-        if ((spec?.source?.persistentVolumeClaimName ?? (spec?.dataSourceRef ?? spec?.dataSource)?.name) === name)
-          queues.addObject('down', session, kind, metadata.namespace!, metadata.name!)
+      for (const { metadata } of listSourceUsers(session, kind, name))
+        queues.addObject('down', session, kind, metadata.namespace!, metadata.name!)
   }
 
   /** Enqueues the claims or snapshots that could bind to a volume or content. */
@@ -266,10 +264,3 @@ function isInRetention(session: Session, kind: StorageKind, object: KubeObject):
   const volume = session.volume(getVolumeName(kind, object))
   return isOriginal(object) && isKept(session, volume) && !hasOwner(session, volume!)
 }
-
-const mountsClaim = (podName: string, volumes: readonly Volume[], claimName: string): boolean =>
-  volumes.some((volume) =>
-    volume.ephemeral === undefined
-      ? volume.persistentVolumeClaim?.claimName === claimName
-      : `${podName}-${volume.name}` === claimName,
-  )

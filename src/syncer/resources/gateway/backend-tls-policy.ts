@@ -18,6 +18,12 @@ import {
 } from './field-allowlist.ts'
 import { getGatewayClassOwner } from './gateways.ts'
 import { translateConditions, type Condition, type Rename } from './status.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+
+const ANCESTORS_COST: Cost = {
+  cause: 'looking up each entry of status.ancestors among Gateways and spec.targetRefs',
+  fix: 'use fewer targets or Gateways',
+}
 
 const KIND = 'BackendTLSPolicy'
 
@@ -140,6 +146,7 @@ function listRenames(kind: 'Gateway' | 'Service', policy: BackendTlsPolicy, view
     kind === 'Gateway'
       ? view.gateways().map(({ metadata }) => ({ namespace: metadata.namespace!, name: metadata.name! }))
       : listTargets(policy).map((name) => ({ namespace: policy.metadata.namespace!, name }))
+  chargeWork(candidates.length * 100, ANCESTORS_COST)
   return candidates.flatMap((own) => {
     const name = view.hostName(kind, own.namespace, own.name)
     return name === undefined ? [] : { host: { namespace: view.tenant.placement.namespace(own.namespace), name }, own }

@@ -8,8 +8,18 @@
  */
 import type { TenantView, ReferenceSource, ReferenceTarget } from '../../types.ts'
 import type { Rename } from './status.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+import { ITEM_STEPS } from '../../translate/budget.ts'
+
+const FIELDS_COST: Cost = {
+  cause: 'translating the fields of spec',
+  fix: 'use fewer rules, listeners or references, or split the object',
+}
 
 export const GATEWAY_API_GROUP = 'gateway.networking.k8s.io'
+
+/** A message repeats the path, which a tenant's own CRD lets grow with the nesting of lists. */
+const chargeField = (path: string): void => chargeWork(ITEM_STEPS + path.length, FIELDS_COST)
 
 /** The state of one translation of a spec. */
 export class SpecTranslation {
@@ -49,9 +59,11 @@ export const dropField =
 /** Translates an object, or a list of objects, whose fields are listed in `shape`. */
 export function allowFields(shape: Shape): FieldTranslator {
   const part: FieldTranslator = (value, path, walk) => {
+    chargeField(path)
     if (Array.isArray(value)) return value.map((one, i) => part(one, `${path}[${i}]`, walk))
     const out: Record<string, unknown> = {}
     for (const [field, inner] of Object.entries(value as object)) {
+      chargeWork(path.length, FIELDS_COST)
       const known = Object.hasOwn(shape, field) ? shape[field] : undefined
       if (known === undefined)
         walk.errors.push(`${path}.${field} is not supported for syncing to the host: remove the field`)
@@ -74,6 +86,7 @@ interface Reference {
 export function translateBackendRef(more: Shape = {}): FieldTranslator {
   const rest = allowFields({ port: copyField, weight: copyField, ...more })
   const part: FieldTranslator = (value, path, walk) => {
+    chargeField(path)
     if (Array.isArray(value)) return value.map((one, i) => part(one, `${path}[${i}]`, walk))
     const { group = '', kind = 'Service', name, namespace, ...others } = value as Reference
     if (group !== '' || kind !== 'Service')
@@ -86,6 +99,7 @@ export function translateBackendRef(more: Shape = {}): FieldTranslator {
 
 /** Translates a reference to a Secret or ConfigMap with a certificate or CA. */
 export const translateCertificateRef: FieldTranslator = (value, path, walk) => {
+  chargeField(path)
   if (Array.isArray(value)) return value.map((one, i) => translateCertificateRef(one, `${path}[${i}]`, walk))
   const { group = '', kind = 'Secret', name, namespace } = value as Reference
   if (group !== '' || (kind !== 'Secret' && kind !== 'ConfigMap'))

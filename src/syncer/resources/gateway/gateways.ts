@@ -23,6 +23,13 @@ import {
 } from './field-allowlist.ts'
 import { translateConditions, type Condition } from './status.ts'
 import type { PartialObject } from '../../policy/partial-object.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+import { ITEM_STEPS } from '../../translate/budget.ts'
+
+const LISTENERS_COST: Cost = {
+  cause: 'matching each entry of spec.parentRefs against the listeners of its Gateway',
+  fix: 'use fewer parents or listeners',
+}
 
 export interface Listener {
   readonly name: string
@@ -211,9 +218,10 @@ export const gateways: Descriptor = {
 /** Returns the names of the listeners of a tenant's Gateway that accept routes from a namespace. */
 export function listAcceptingListeners(gateway: Gateway, namespace: string, view: TenantView): readonly string[] {
   const { listeners = [] } = gateway.spec!
+  chargeWork(listeners.length * ITEM_STEPS, LISTENERS_COST)
   const open = listeners.filter(({ allowedRoutes }) => {
     const { from = 'Same', selector = {} } = allowedRoutes?.namespaces ?? {}
-    if (from === 'Selector') return view.selectNamespaces(selector).includes(namespace)
+    if (from === 'Selector') return view.selectsNamespace(selector, namespace)
     return from === 'All' || (from === 'Same' && namespace === gateway.metadata.namespace)
   })
   return open.map(({ name }) => name)

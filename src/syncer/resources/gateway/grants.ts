@@ -5,6 +5,12 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Descriptor, Translation, ReferenceSource, ReferenceTarget } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import { allowFields, copyField, GATEWAY_API_GROUP, getServiceHostName, SpecTranslation } from './field-allowlist.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+
+const GRANTS_COST: Cost = {
+  cause: 'searching the ReferenceGrants for each reference to another namespace',
+  fix: 'use fewer such references, or fewer and shorter grants',
+}
 
 interface Grant {
   readonly from: readonly { readonly group: string; readonly kind: string; readonly namespace: string }[]
@@ -19,6 +25,7 @@ export function isGranted(
 ): boolean {
   return grants.some(({ spec }) => {
     const { from, to } = spec as Grant
+    chargeWork(4 + from.length + to.length, GRANTS_COST)
     return (
       from.some(
         (one) =>

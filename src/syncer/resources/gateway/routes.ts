@@ -17,6 +17,14 @@ import {
 } from './field-allowlist.ts'
 import { translateConditions, type Condition } from './status.ts'
 import type { PartialObject } from '../../policy/partial-object.ts'
+import { createLookup } from '../../translate/lookups.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+import { ITEM_STEPS } from '../../translate/budget.ts'
+
+const PARENTS_COST: Cost = {
+  cause: 'adding an entry to spec.parentRefs for each listener that accepts the route',
+  fix: 'use fewer parents, or set sectionName',
+}
 
 interface ParentRef {
   readonly group?: string
@@ -122,6 +130,7 @@ function resolveParents(route: Route, view: TenantView): ResolvedParents {
       walk.warnings.push(
         `${path}: no listener of Gateway ${parentNamespace}/${name} allows routes of namespace ${namespace}`,
       )
+    chargeWork((1 + sections.length) * (ITEM_STEPS + JSON.stringify(place).length), PARENTS_COST)
     const all = open.length === (gateway.spec!.listeners ?? []).length
     const otherNamespace = placement.mode === 'namespaces' &&
       parentNamespace !== namespace && { namespace: placement.namespace(parentNamespace) }
@@ -138,15 +147,16 @@ export function hasSharedParent({ spec: own }: Route, { gateways }: HostRules): 
   return parents.some(({ namespace, name }) => namespace !== undefined && matches(gateways, `${namespace}/${name}`))
 }
 
-/** Yields the Gateways and Services that a route refers to, at any depth. */
-function* findReferences(value: unknown, namespace: string): Generator<string> {
-  if (typeof value !== 'object' || value === null) return
+/** Returns the Gateways and Services that a route refers to, at any depth. */
+function findReferences(value: unknown, namespace: string, found = new Set<string>()): Set<string> {
+  if (typeof value !== 'object' || value === null) return found
   for (const [field, inner] of Object.entries(value)) {
     const kind = field === 'parentRefs' ? 'Gateway' : field.startsWith('backendRef') ? 'Service' : undefined
     for (const one of kind === undefined ? [] : [inner].flat())
-      yield `${kind}/${(one as ParentRef).namespace ?? namespace}/${(one as ParentRef).name}`
-    yield* findReferences(inner, namespace)
+      found.add(`${kind}/${(one as ParentRef).namespace ?? namespace}/${(one as ParentRef).name}`)
+    findReferences(inner, namespace, found)
   }
+  return found
 }
 
 function createRouteDescriptor(kind: string, versions: readonly string[]): Descriptor {
@@ -162,7 +172,7 @@ function createRouteDescriptor(kind: string, versions: readonly string[]): Descr
     resource,
     versions,
 
-    references: ({ metadata, spec: own }) => [...new Set(findReferences(own, metadata.namespace!))],
+    references: ({ metadata, spec: own }) => [...findReferences(own, metadata.namespace!)],
 
     toHost(route, view, host): Translation {
       const { placement } = view.tenant
@@ -208,11 +218,12 @@ function createRouteDescriptor(kind: string, versions: readonly string[]): Descr
       spec(rest, 'spec', walk)
       const parentNamespace = host.metadata.namespace!
       const found: Parent[] = []
+      const findParent = createLookup(parents, (parent) => keyOf(parent.host, parentNamespace))
+      const seen = new Set<ParentRef>()
       for (const one of hostParents) {
-        const own = parents.find(
-          (parent) => keyOf(parent.host, parentNamespace) === keyOf(one.parentRef, parentNamespace),
-        )?.own
-        if (own === undefined || found.some((known) => known.parentRef === own)) continue
+        const own = findParent(keyOf(one.parentRef, parentNamespace))?.own
+        if (own === undefined || seen.has(own)) continue
+        seen.add(own)
         found.push({
           ...one,
           parentRef: own,

@@ -3,6 +3,12 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Condition as ApiCondition } from '../../../machinery/types/kinds.ts'
 import type { Tenant } from '../../types.ts'
 import { translateMessage } from '../../translate/event.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+
+const MESSAGES_COST: Cost = {
+  cause: 'replacing the names of its references in the messages of status',
+  fix: 'use fewer references',
+}
 
 export type Condition = Partial<Pick<ApiCondition, 'message' | 'observedGeneration'>>
 
@@ -39,6 +45,7 @@ export function translateConditions(
   references: readonly Rename[],
 ): readonly Condition[] {
   const { generation = 1 } = object.metadata
+  chargeWork(references.length, MESSAGES_COST)
   const renames = [{ host: host.metadata as Location, own: object.metadata as Location }, ...references]
   const translate = (message: string): string =>
     translateMessage(translateReferences(message, renames, tenant), host, object, tenant)
@@ -62,6 +69,7 @@ function translateReferences(message: string, renames: readonly Rename[], { plac
       name,
     }
   return message.replace(REFERENCE_PATTERN, (text: string, ...rest: unknown[]) => {
+    chargeWork(renames.length * 2, MESSAGES_COST)
     const { namespace, name, service, zone, announced } = rest.at(-1) as Groups
     if (announced !== undefined) return findNamespace(announced) ?? text
     if (name !== undefined || service !== undefined) {

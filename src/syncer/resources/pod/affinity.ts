@@ -2,7 +2,6 @@
  * Translates node affinity, pod affinity and topology spread constraints. Pod selectors match only the same tenant's
  * pods.
  */
-import { equalJson } from '../../../machinery/equality.ts'
 import type { StringMap } from '../../../machinery/object.ts'
 import type {
   LabelSelector,
@@ -17,6 +16,19 @@ import type { TenantView } from '../../types.ts'
 import { labels } from '../../identity.ts'
 import { translateSelector } from '../../translate/metadata.ts'
 import { KARPENTER_NODE_LABEL } from './autoscaling.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+import { listMissing } from '../../translate/lookups.ts'
+import { ITEM_STEPS } from '../../translate/budget.ts'
+
+const CLOSED_NODES_COST: Cost = {
+  cause: 'adding the cordoned and tainted nodes to each term in spec.affinity.nodeAffinity',
+  fix: 'use fewer terms, or close fewer nodes',
+}
+
+const TERMS_COST: Cost = {
+  cause: 'listing the namespaces of each term in spec.affinity',
+  fix: 'use fewer terms, or an empty namespaceSelector for all namespaces',
+}
 
 /** Maximum number of namespaces in one affinity term. The host pod lists each one by name. */
 const MAX_NAMESPACES = 500
@@ -39,6 +51,7 @@ export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: 
     const names = resolveNamespaces(term, namespace, view)
     if (names !== undefined && names.length > MAX_NAMESPACES)
       return `a namespaceSelector of spec.affinity selects ${names.length} namespaces, more than ${MAX_NAMESPACES}: narrow it, or leave it empty to select all namespaces`
+    chargeWork((names?.length ?? 0) * 2 * ITEM_STEPS, TERMS_COST)
     delete term.namespaces
     delete term.namespaceSelector
     if (term.labelSelector !== undefined)
@@ -105,11 +118,8 @@ function expandLabelKeys(
   if (term.labelSelector === undefined) return
   const existing = term.labelSelector.matchExpressions ?? []
   const keys = (list: readonly string[], operator: string): LabelSelectorRequirement[] =>
-    list
-      .filter((key) => Object.hasOwn(own, key))
-      .map((key) => ({ key, operator, values: [own[key]!] }))
-      .filter((one) => !existing.some((other) => equalJson(one, other)))
-  const added = [...keys(matchLabelKeys, 'In'), ...keys(mismatchLabelKeys, 'NotIn')]
+    list.filter((key) => Object.hasOwn(own, key)).map((key) => ({ key, operator, values: [own[key]!] }))
+  const added = listMissing([...keys(matchLabelKeys, 'In'), ...keys(mismatchLabelKeys, 'NotIn')], existing)
   if (added.length > 0) term.labelSelector = { ...term.labelSelector, matchExpressions: [...existing, ...added] }
 }
 
@@ -170,6 +180,7 @@ function addNodeRequirement(
   const required = (spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution ??= {
     nodeSelectorTerms: [every],
   })
+  chargeWork(required.nodeSelectorTerms.length * ITEM_STEPS, CLOSED_NODES_COST)
   for (const term of required.nodeSelectorTerms) {
     // An empty term from the tenant matches no node. Adding a requirement would change that.
     if (term !== every && (term.matchExpressions ?? []).length + (term.matchFields ?? []).length === 0) continue

@@ -28,11 +28,10 @@ export function getAutoscalerAnnotations(pod: KubeObject): StringMap | undefined
 
 /** Whether an eviction would lose data on the node's disk that the pod has not declared disposable. */
 function hasLocalData({ metadata, spec }: Pod): boolean {
-  const disposable = metadata.annotations?.[LOCAL_VOLUMES_ANNOTATION]?.split(',') ?? []
+  const disposable = new Set(metadata.annotations?.[LOCAL_VOLUMES_ANNOTATION]?.split(','))
   return (spec.volumes ?? []).some(
     ({ name, hostPath, emptyDir }) =>
-      (hostPath !== undefined || (emptyDir !== undefined && emptyDir.medium !== 'Memory')) &&
-      !disposable.includes(name),
+      (hostPath !== undefined || (emptyDir !== undefined && emptyDir.medium !== 'Memory')) && !disposable.has(name),
   )
 }
 

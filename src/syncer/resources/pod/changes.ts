@@ -15,6 +15,13 @@ import type { SubresourceChange, IsPartChanged } from '../../types.ts'
 import { isLegacyFormat } from '../../translate/last-applied.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import { getUnpatched } from '../../translate/patches.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+import { listMissing } from '../../translate/lookups.ts'
+
+const GATED_COST: Cost = {
+  cause: 'adding the changes of spec.affinity.nodeAffinity to the host pod',
+  fix: 'use fewer terms and requirements',
+}
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution'
 const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution'
@@ -95,9 +102,7 @@ export function diffPodSpec(desired: PodSpec, host: PodSpec, touched: IsPartChan
   const deadline = desired.activeDeadlineSeconds
   if (deadline !== undefined && deadline !== host.activeDeadlineSeconds && touched('activeDeadlineSeconds') !== false)
     spec['activeDeadlineSeconds'] = deadline
-  const added = (desired.tolerations ?? []).filter(
-    (t: object) => !(host.tolerations ?? []).some((h: object) => equalJson(t, h)),
-  )
+  const added = listMissing(desired.tolerations ?? [], host.tolerations ?? [])
   if (added.length > 0 && touched('tolerations') !== false)
     spec['tolerations'] = [...(host.tolerations ?? []), ...added]
   return (host.schedulingGates ?? []).length === 0 ? spec : { ...spec, ...diffGatedPodSpec(desired, host, touched) }
@@ -146,8 +151,9 @@ function narrowTerms(
   })
 }
 
-function appendMissing<T>(list: readonly T[], more: readonly T[] = []): T[] {
-  return [...list, ...more.filter((item) => !list.some((other) => equalJson(item, other)))]
+function appendMissing<T extends object>(list: readonly T[], more: readonly T[] = []): T[] {
+  chargeWork(more.length * 200, GATED_COST)
+  return [...list, ...listMissing(more, list)]
 }
 
 /**

@@ -1,15 +1,16 @@
 /** Translates a pod's ResourceClaim references and their status. */
 import type { Pod, PodSpec, PodStatus } from '../../../machinery/types/generated/kinds.ts'
 import type { Placement } from '../../types.ts'
+import { createNameLookup } from '../../translate/lookups.ts'
 
 /**
  * Rewrites claim names to host names. Returns false while a claim is missing: claims from templates are created after
  * the pod.
  */
 export function translateResourceClaims(spec: PodSpec, pod: Pod, placement: Placement): boolean {
-  const created = pod.status?.resourceClaimStatuses ?? []
+  const findCreated = createNameLookup(pod.status?.resourceClaimStatuses)
   for (const one of spec.resourceClaims ?? []) {
-    const name = one.resourceClaimName ?? created.find((claim) => claim.name === one.name)?.resourceClaimName
+    const name = one.resourceClaimName ?? findCreated(one.name)?.resourceClaimName
     if (name === undefined) return false
     delete one.resourceClaimTemplateName
     one.resourceClaimName = placement.sealedName(pod.metadata.namespace!, name)

@@ -8,6 +8,7 @@ import {
   type StatusSource,
 } from '../../policy/kind-explanation.ts'
 import { renameReferences } from './references.ts'
+import { createTypeLookup } from '../../translate/lookups.ts'
 
 /** Matches the events about a pod's projected volumes: see lifecycle/pod/volume-users.ts. */
 const VOLUME_PROBLEM = /^the pod's [a-z ]+ is not on the host: /
@@ -86,9 +87,9 @@ function describePodStatus({ object, locate, cluster, syncerEvents }: StatusSour
       out.push(
         `container ${name} is waiting: ${[state.waiting.reason, state.waiting.message].filter(Boolean).join(': ')}`,
       )
+  const findCondition = createTypeLookup(conditions)
   for (const { conditionType } of (object as Pod).spec.readinessGates ?? [])
-    if (conditions.find(({ type }) => type === conditionType)?.status !== 'True')
-      out.push(`readiness gate ${conditionType} is not True`)
+    if (findCondition(conditionType)?.status !== 'True') out.push(`readiness gate ${conditionType} is not True`)
   return out
 }
 

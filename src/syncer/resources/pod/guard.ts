@@ -6,7 +6,13 @@ import { evaluate, violationText } from '../../../machinery/podsecurity/evaluate
 import { standardText, type Level, type Standard } from '../../../machinery/podsecurity/policy.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { wasOnHost } from './binding.ts'
-import { checkContainerCount, checkPodSecurity, checkCsiDrivers, checkPodHostRules } from './validation.ts'
+import {
+  checkContainerCount,
+  checkPodSecurity,
+  checkCsiDrivers,
+  checkPodHostRules,
+  checkIssuedSources,
+} from './validation.ts'
 import { matches, type HostRules } from '../../policy/host-rules.ts'
 import { getEffectiveRules, findSelectorConflict, type IsolationPolicy } from '../../policy/isolation.ts'
 
@@ -60,6 +66,7 @@ export function createPodGuard(podRules: PodRules): PodGuard {
       if (broken !== undefined || wasOnHost(pod)) return broken
       return (
         checkContainerCount(pod) ??
+        checkIssuedSources(pod) ??
         checkLabelLimits(pod) ??
         checkPodHostRules(pod, within) ??
         findSelectorConflict(pod, isolation)

@@ -6,6 +6,12 @@ import type { Node } from '../../../controllers/objects.ts'
 import { matchesTerm } from '../../../controllers/scheduler/node-affinity.ts'
 import type { NodeSelectorRequirement, NodeSelectorTerm, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { LabelledNodes } from '../../types.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+
+const NODES_COST: Cost = {
+  cause: 'replacing the node labels in spec.nodeSelector and spec.affinity.nodeAffinity with lists of nodes',
+  fix: 'use fewer terms, keys or values',
+}
 
 const HOSTNAME_LABEL = 'kubernetes.io/hostname'
 /** Not a valid node name, so it matches no node. */
@@ -20,8 +26,9 @@ const POSITIVE_OPERATORS = new Set(['In', 'Exists', 'Gt', 'Lt'])
 export function translateTenantNodeLabels(spec: PodSpec, labelled: LabelledNodes): string[] {
   const { keys } = labelled
   if (keys.size === 0) return []
+  let nodes: readonly Node[] | undefined
   const named = (requirement: NodeSelectorRequirement): NodeSelectorRequirement =>
-    keys.has(requirement.key) ? toHostnameRequirement(requirement, labelled.nodes()) : requirement
+    keys.has(requirement.key) ? toHostnameRequirement(requirement, (nodes ??= labelled.nodes())) : requirement
   const term = (one: NodeSelectorTerm): void => {
     if (one.matchExpressions !== undefined) one.matchExpressions = one.matchExpressions.map(named)
   }
@@ -40,6 +47,7 @@ export function translateTenantNodeLabels(spec: PodSpec, labelled: LabelledNodes
     const all = (spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution ??= {
       nodeSelectorTerms: [every],
     })
+    chargeWork(all.nodeSelectorTerms.length * more.length * 8, NODES_COST)
     for (const one of all.nodeSelectorTerms)
       // An empty term matches no node. Adding a requirement would change that.
       if (one === every || (one.matchExpressions ?? []).length + (one.matchFields ?? []).length > 0)
@@ -55,6 +63,7 @@ export function translateTenantNodeLabels(spec: PodSpec, labelled: LabelledNodes
 
 /** Returns a requirement that selects the same nodes by hostname. */
 function toHostnameRequirement(requirement: NodeSelectorRequirement, nodes: readonly Node[]): NodeSelectorRequirement {
+  chargeWork(nodes.length * (8 + (requirement.values?.length ?? 0)), NODES_COST)
   const positive = POSITIVE_OPERATORS.has(requirement.operator)
   const values = nodes
     .filter((node) => matchesTerm({ matchExpressions: [requirement] }, node) === positive)

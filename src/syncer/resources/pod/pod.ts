@@ -49,6 +49,7 @@ import { checkPodLimits } from './outdated.ts'
 import { getUnpatched } from '../../translate/patches.ts'
 import { podExplanation } from './explanation.ts'
 import { POD_FIELDS } from './fields.ts'
+import { createTypeLookup } from '../../translate/lookups.ts'
 
 export const pods: Descriptor<Pod> = {
   kind: 'Pod',
@@ -185,11 +186,11 @@ export const pods: Descriptor<Pod> = {
   buildStatusPatch(pod, host) {
     const gates = getReadinessGates(pod)
     if (gates.size === 0) return undefined
-    const hostConditions = host.status?.conditions ?? []
+    const findOnHost = createTypeLookup(host.status?.conditions)
     const conditions = (pod.status?.conditions ?? [])
       .filter((c) => gates.has(c.type))
       .filter((c) => {
-        const now = hostConditions.find((h) => h.type === c.type)
+        const now = findOnHost(c.type)
         return now === undefined || CONDITION_FIELDS.some((field) => (now[field] ?? '') !== (c[field] ?? ''))
       })
     if (conditions.length === 0) return undefined

@@ -2,6 +2,7 @@
 import { hasRecovered, RESTORED_CONDITION_TYPE } from '../../../controllers/restored-pods.ts'
 import type { Pod, PodCondition, PodStatus } from '../../../machinery/types/generated/kinds.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
+import { createTypeLookup } from '../../translate/lookups.ts'
 
 /** Translates a host pod's status: removes what the host injected, and keeps the conditions that the tenant owns. */
 export function toTenantPodStatus(pod: Pod, host: Pod): PodStatus {
@@ -18,7 +19,8 @@ export function toTenantPodStatus(pod: Pod, host: Pod): PodStatus {
     const own = pod.spec[list] ?? []
     if (states === undefined || states.length <= own.length) continue
     // Sidecars that the host injected are not containers of the tenant pod.
-    status[field] = states.filter((state) => own.some((container) => container.name === state.name))
+    const names = new Set(own.map(({ name }) => name))
+    status[field] = states.filter(({ name }) => names.has(name))
     if (own.length === 0) delete status[field]
   }
   const gates = getReadinessGates(pod)
@@ -29,11 +31,10 @@ export function toTenantPodStatus(pod: Pod, host: Pod): PodStatus {
         ? condition
         : { ...condition, observedGeneration: status.observedGeneration ?? generation },
     )
-  conditions.push(
-    ...getTenantConditions(pod, host).filter(
-      ({ type }) => type !== RESTORED_CONDITION_TYPE || !hasRecovered(pod, host),
-    ),
-  )
+  let isRecovered: boolean | undefined
+  for (const condition of getTenantConditions(pod, host))
+    if (condition.type !== RESTORED_CONDITION_TYPE || !(isRecovered ??= hasRecovered(pod, host)))
+      conditions.push(condition)
   if (conditions.length > 0 || status.conditions !== undefined) status.conditions = conditions
   return status
 }
@@ -82,11 +83,11 @@ export function canReplaceStatus(pod: Pod, host: Pod): boolean {
 /** Returns the conditions that are owned in the virtual cluster, for example by operators or by an eviction. */
 function getTenantConditions(pod: Pod, host: Pod): PodCondition[] {
   const conditions = pod.status?.conditions ?? []
-  const hostConditions = host.status?.conditions ?? []
+  const findOnHost = createTypeLookup(host.status?.conditions)
   const gates = getReadinessGates(pod)
   return conditions.filter(({ type }) => {
     if (BUILT_IN_CONDITIONS.has(type)) return false
-    return gates.has(type) || !isSyncedHostCondition(type) || !hostConditions.some((c) => c.type === type)
+    return gates.has(type) || !isSyncedHostCondition(type) || findOnHost(type) === undefined
   })
 }
 
@@ -106,12 +107,13 @@ export function buildPodStatusPatch(
     if (Array.isArray(patch[field]) && old[field] !== undefined)
       patch[field] = [{ $patch: 'replace' }, ...(patch[field] as object[])]
   const changes: Record<string, unknown>[] = []
+  const [findBefore, findAfter] = [createTypeLookup(before), createTypeLookup(after)]
   for (const condition of after) {
     const { type } = condition
-    const change = mergeDiff(before.find((c) => c.type === type) ?? {}, condition) as object | undefined
+    const change = mergeDiff(findBefore(type) ?? {}, condition) as object | undefined
     if (change !== undefined) changes.push({ ...change, type })
   }
-  for (const { type } of before) if (!after.some((c) => c.type === type)) changes.push({ $patch: 'delete', type })
+  for (const { type } of before) if (findAfter(type) === undefined) changes.push({ $patch: 'delete', type })
   if (changes.length > 0) patch['conditions'] = changes
   return patch
 }

@@ -1,6 +1,13 @@
 /** Translates tolerations. A tenant cannot tolerate the taints that the host administrator reserves. */
 import { matches } from '../../policy/host-rules.ts'
 import type { Toleration } from '../../policy/isolation.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+import { ITEM_STEPS } from '../../translate/budget.ts'
+
+const WILDCARD_COST: Cost = {
+  cause: 'expanding each toleration without a key in spec.tolerations',
+  fix: 'use one such toleration',
+}
 
 /** Taints that Kubernetes adds from node conditions. A wildcard toleration covers them even while no node has them. */
 const NODE_CONDITION_TAINTS = [
@@ -32,6 +39,7 @@ export function translateTolerations(
   const warnings: string[] = []
   for (const one of own) {
     if (isWildcardToleration(one)) {
+      chargeWork((NODE_CONDITION_TAINTS.length + taints.length) * 8 * ITEM_STEPS, WILDCARD_COST)
       const open = [...new Set([...NODE_CONDITION_TAINTS, ...taints])].filter((key) => !matches(reserved, key)).sort()
       const kept = taints.filter((key) => matches(reserved, key) && !isAutomaticTaint(key))
       tolerations.push(...open.map((key) => ({ ...one, key })))

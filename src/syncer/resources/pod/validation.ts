@@ -7,6 +7,11 @@ import type { TenantView } from '../../types.ts'
 import { checkDaemonPod } from './autoscaling.ts'
 import { POD_FIELDS } from './fields.ts'
 import { checkRuntimeClass } from './runtime.ts'
+import { chargeWork, type Cost, limitBatch } from '../../../machinery/work-budget.ts'
+import { countProjectedObjects } from '../../../apiserver/cluster-quota/projected.ts'
+import { listPodTokens } from '../projected/token-use.ts'
+
+const DEBUG_COST: Cost = { cause: 'checking spec.ephemeralContainers', fix: 'create the pod again' }
 
 /**
  * Returns an error message if the pod violates the isolation rules. Objects that only such a pod refers to are not
@@ -44,6 +49,16 @@ export function checkContainerCount({ spec }: Pod): string | undefined {
   return `spec.containers and spec.initContainers have ${count} containers, which exceeds the limit of ${MAX_POD_CONTAINERS}: split the pod`
 }
 
+/** Each such source costs a token, a key or an object on the host, again at each renewal. */
+export const MAX_ISSUED_SOURCES = 64
+
+export function checkIssuedSources(pod: Pod): string | undefined {
+  const { secrets, configMaps } = countProjectedObjects(pod)
+  const count = secrets + configMaps + listPodTokens(pod).length
+  if (count <= limitBatch(MAX_ISSUED_SOURCES)) return undefined
+  return `spec.volumes has ${count} different serviceAccountToken, podCertificate and clusterTrustBundle sources, which exceeds the limit of ${MAX_ISSUED_SOURCES}: use fewer sources`
+}
+
 /** Returns why a new pod, and the objects that it refers to, cannot be synced to the host. */
 export function validateNewPod(
   pod: Pod,
@@ -52,6 +67,7 @@ export function validateNewPod(
   const { isolation, rules } = view
   return (
     checkContainerCount(pod) ??
+    checkIssuedSources(pod) ??
     checkStoredPodSecurity(pod, isolation.podSecurity) ??
     checkPodHostRules(pod, rules) ??
     checkCsiDrivers(pod, rules) ??
@@ -97,6 +113,7 @@ function formatAllowed(names: readonly string[]): string {
 /** Removes the ephemeral containers that violate the isolation rules from a spec. Returns a warning for each. */
 export function dropRejectedEphemeralContainers(spec: PodSpec, level?: Level): string[] {
   const warnings: string[] = []
+  chargeWork((spec.ephemeralContainers?.length ?? 0) * 1000, DEBUG_COST)
   spec.ephemeralContainers = (spec.ephemeralContainers ?? []).filter((container) => {
     const problems = findViolations({ metadata: {}, spec: { containers: [], ephemeralContainers: [container] } }, level)
     if (problems.length > 0)

@@ -1,6 +1,12 @@
 /** Sets the environment variables that a kubelet injects: the addresses of the API server and of Services. */
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView, LinkedService } from '../../types.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+
+const VARIABLES_COST: Cost = {
+  cause: 'adding the variables of Services to env, for each container and each entry of envFrom',
+  fix: 'set spec.enableServiceLinks to false, or use fewer entries',
+}
 
 interface Variable {
   readonly name: string
@@ -29,7 +35,7 @@ export function setVariables(spec: PodSpec, namespace: string, view: TenantView)
   const count = (spec.initContainers?.length ?? 0) + (spec.containers?.length ?? 0)
   let remainingChars = Math.min(MAX_SERVICE_VARIABLE_CHARS, MAX_POD_VARIABLE_CHARS / count)
   for (const service of linked ? view.linkedServices(namespace) : []) {
-    const more = buildServiceVariables(service)
+    const more = remainingChars < 0 ? [] : buildServiceVariables(service)
     remainingChars -= more.reduce((sum, { name, value }) => sum + name.length + value.length, 0)
     if (remainingChars < 0) left.push(service.name)
     else variables.push(...more)
@@ -37,6 +43,7 @@ export function setVariables(spec: PodSpec, namespace: string, view: TenantView)
   const sources = new Map<string, ReadonlySet<string>>()
   for (const list of [spec.initContainers, spec.containers, spec.ephemeralContainers]) {
     for (const container of list ?? []) {
+      chargeWork(variables.length * (8 + 2 * (container.envFrom?.length ?? 0)), VARIABLES_COST)
       const own = new Set<string>((container.env ?? []).map(({ name }) => name))
       for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {
         const kind = configMapRef ? 'ConfigMap' : 'Secret'

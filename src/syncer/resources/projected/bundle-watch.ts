@@ -4,6 +4,14 @@ import { resources } from '../../../client/resources.ts'
 import { labelSelectorOf, matchesLabels } from '../../../machinery/selector/labels.ts'
 import { parseTrustKey, trustKey, type TrustUse } from './trust-use.ts'
 import type { PartialObject } from '../../policy/partial-object.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+import type { Pacer } from '../../throttle/pacer.ts'
+import { checkTranslatedSize, runTranslation } from '../../translate/budget.ts'
+
+const BUNDLES_COST: Cost = {
+  cause: 'merging the bundles of a clusterTrustBundle source in spec.volumes',
+  fix: 'select fewer or smaller bundles',
+}
 
 const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----/g
 const PEM_LINE_LENGTH = 64
@@ -12,13 +20,13 @@ type TrustBundle = PartialObject<{ spec: { signerName?: string; trustBundle?: st
 
 export class TrustBundleWatch {
   readonly #client: Client
-  readonly #changed: (use: TrustUse) => void
+  readonly #changed: () => void
   /** Keys of the uses that pods currently need. */
   readonly #uses = new Set<string>()
   #watch: { readonly informer: Informer; readonly end: () => void } | undefined
 
-  /** @param changed called for every use when any bundle changes */
-  constructor(client: Client, changed: (use: TrustUse) => void) {
+  /** @param changed called when any bundle changes */
+  constructor(client: Client, changed: () => void) {
     this.#client = client
     this.#changed = changed
   }
@@ -39,13 +47,14 @@ export class TrustBundleWatch {
     return [...this.#uses].map(parseTrustKey)
   }
 
-  /** Returns the deduplicated certificates for a use, or undefined if no bundle matches and the use is not optional. */
-  async select(use: TrustUse): Promise<string | undefined> {
+  /**
+   * Returns the deduplicated certificates for a use, or undefined if no bundle matches and the use is not optional.
+   * @throws WorkBudgetError
+   */
+  async select(use: TrustUse, pacer: Pacer): Promise<string | undefined> {
     const { informer } = (this.#watch ??= this.#startWatch())
     await informer.ready()
-    const found = informer.list().filter((bundle) => matchesBundle(use, bundle))
-    if (found.length === 0) return use.optional ? '' : undefined
-    return mergeCertificates(found.map((bundle: TrustBundle) => bundle.spec?.trustBundle ?? ''))
+    return pacer.run(() => runTranslation(() => selectCertificates(use, informer)))
   }
 
   stop(): void {
@@ -58,7 +67,7 @@ export class TrustBundleWatch {
     const informer = this.#client.informer(resources.clustertrustbundles, { signal: end.signal })
     const off = informer.onEvent(() => {
       // Events from the initial list are not changes.
-      if (informer.synced) for (const use of this.uses()) this.#changed(use)
+      if (informer.synced) this.#changed()
     })
     return {
       informer,
@@ -70,10 +79,25 @@ export class TrustBundleWatch {
   }
 }
 
-function matchesBundle({ name, signer, selector }: TrustUse, bundle: TrustBundle): boolean {
-  if (name !== undefined) return bundle.metadata.name === name
-  if (selector === undefined || (bundle.spec?.signerName ?? '') !== signer) return false
-  return matchesLabels(labelSelectorOf(selector), bundle.metadata.labels)
+function selectCertificates(use: TrustUse, bundles: Informer): string | undefined {
+  const texts = findBundles(use, bundles).map((bundle) => bundle.spec?.trustBundle ?? '')
+  if (texts.length === 0) return use.optional ? '' : undefined
+  for (const { length } of texts) chargeWork(length, BUNDLES_COST)
+  const certificates = mergeCertificates(texts)
+  checkTranslatedSize({ clusterTrustBundle: certificates })
+  return certificates
+}
+
+function findBundles({ name, signer, selector }: TrustUse, bundles: Informer): TrustBundle[] {
+  if (name !== undefined) return [bundles.get('', name)].filter((bundle) => bundle !== undefined)
+  if (selector === undefined) return []
+  const parsed = labelSelectorOf(selector)
+  return bundles
+    .list()
+    .filter(
+      ({ spec, metadata }: TrustBundle) =>
+        (spec?.signerName ?? '') === signer && matchesLabels(parsed, metadata.labels),
+    )
 }
 
 /** Concatenates the bundles' certificates, sorted so that the result does not depend on the order of the bundles. */

@@ -2,7 +2,7 @@
 import type { Client, Informer } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { certificateKey, parseCertificateKey, type CertificateUse } from './certificate-use.ts'
+import { certificateKey, type CertificateUse } from './certificate-use.ts'
 
 /** A submitted request and its private key. */
 export interface PendingRequest {
@@ -21,13 +21,13 @@ const getUseId = (use: CertificateUse): string => `${use.namespace}/${certificat
 
 export class CertificateRequests {
   readonly #client: Client
-  readonly #changed: (use: CertificateUse) => void
+  readonly #changed: (namespace: string, podName: string) => void
   /** Every use that a pod needs, with its pending request if it has one. */
   readonly #uses = new Map<string, PendingRequest | undefined>()
   #watch: { readonly informer: Informer; readonly end: () => void } | undefined
 
-  /** @param changed called for every use of a pod when one of that pod's requests changes */
-  constructor(client: Client, changed: (use: CertificateUse) => void) {
+  /** @param changed called when a request of a pod changes */
+  constructor(client: Client, changed: (namespace: string, podName: string) => void) {
     this.#client = client
     this.#changed = changed
   }
@@ -72,12 +72,8 @@ export class CertificateRequests {
     const end = new AbortController()
     const informer = this.#client.informer(resources.podcertificaterequests, { signal: end.signal })
     const off = informer.onEvent(({ object }) => {
-      if (!informer.synced) return
-      for (const id of this.#uses.keys()) {
-        const slash = id.indexOf('/')
-        const use = parseCertificateKey(id.slice(0, slash), id.slice(slash + 1))
-        if (use.pod.uid === (object['spec'] as { podUID?: string } | undefined)?.podUID) this.#changed(use)
-      }
+      const { podName = '' } = (object['spec'] ?? {}) as { podName?: string }
+      if (informer.synced) this.#changed(object.metadata.namespace!, podName)
     })
     return {
       informer,

@@ -8,16 +8,13 @@
 import { hash } from 'node:crypto'
 import { parseJson } from '../../../machinery/codec/json.ts'
 import type { Event, Pod } from '../../../machinery/types/generated/kinds.ts'
+import { DEFAULT_ACCOUNT, DEFAULT_TOKEN_SECONDS } from '../../../apiserver/cluster-quota/projected.ts'
 
 const SECRET_PREFIX = 'tenantry-token-'
 /** The kubelet's third attempt to mount a volume comes 1.5 s after its first. */
 const EARLY_MOUNT_ATTEMPTS = 3
 /** Key of the first token in a Secret. Most Secrets hold only one. */
 const FIRST_TOKEN_KEY = 'token'
-/** The ServiceAccount of pods that name none. */
-const DEFAULT_ACCOUNT = 'default'
-/** Lifetime of the token that ServiceAccount admission injects. */
-export const DEFAULT_TOKEN_SECONDS = 3607
 
 /** Identifies one host Secret: either the shared token of an account, or all tokens of one pod. */
 export interface TokenUse {
@@ -56,12 +53,19 @@ export function isEarlyTokenMount({
   return reason === 'FailedMount' && count <= EARLY_MOUNT_ATTEMPTS && message.includes(` : secret "${SECRET_PREFIX}`)
 }
 
-/** Returns the Secret and the key that hold the token for a volume source. */
-export function locateToken(pod: Pod, source: Source): { readonly use: TokenUse; readonly key: string } {
-  const use = getTokenUse(pod, source)
-  const { audience, seconds } = getTokenRequest(source)
-  const own = use.pod && listPodTokens(pod).find((token) => token.audience === audience && token.seconds === seconds)
-  return { use, key: own?.key ?? FIRST_TOKEN_KEY }
+/** Returns a function that gives the Secret and the key that hold the token for a volume source of the pod. */
+export function createTokenLocator(pod: Pod): (source: Source) => { readonly use: TokenUse; readonly key: string } {
+  let own: ReadonlyMap<string, PodToken> | undefined
+  return (source) => {
+    const use = getTokenUse(pod, source)
+    const token = use.pod && (own ??= indexPodTokens(pod)).get(getRequestId(source))
+    return { use, key: token?.key ?? FIRST_TOKEN_KEY }
+  }
+}
+
+function getRequestId(source: Source): string {
+  const { audience = '', seconds } = getTokenRequest(source)
+  return `${seconds} ${audience}`
 }
 
 function getTokenUse(pod: Pod, source: Source): TokenUse {
@@ -76,21 +80,32 @@ function getTokenRequest({ audience, expirationSeconds = DEFAULT_TOKEN_SECONDS }
   return { audience: audience || undefined, seconds: expirationSeconds }
 }
 
-/** Returns the use for each token source in a tenant pod's volumes. */
+/** Returns the distinct uses of the token sources in a tenant pod's volumes. */
 export function tokenUses(pod: Pod): TokenUse[] {
-  return listTokenSources(pod).map((source) => getTokenUse(pod, source))
+  const uses = listTokenSources(pod).map((source) => getTokenUse(pod, source))
+  return uses.length < 2 ? uses : [...new Map(uses.map((use) => [use.pod === undefined && use.audience, use])).values()]
+}
+
+export function usesToken(pod: Pod, use: TokenUse): boolean {
+  if (use.pod !== undefined && use.pod.uid !== pod.metadata.uid) return false
+  return listTokenSources(pod).some((source) => {
+    const own = getTokenUse(pod, source)
+    return own.account === use.account && own.audience === use.audience && own.pod?.uid === use.pod?.uid
+  })
 }
 
 /** Returns the distinct tokens that are stored in the pod's own Secret. */
-export function listPodTokens(pod: Pod): PodToken[] {
-  const out: PodToken[] = []
+export const listPodTokens = (pod: Pod): PodToken[] => [...indexPodTokens(pod).values()]
+
+function indexPodTokens(pod: Pod): Map<string, PodToken> {
+  const tokens = new Map<string, PodToken>()
   for (const source of listTokenSources(pod)) {
-    const request = getTokenRequest(source)
-    if (getTokenUse(pod, source).pod === undefined) continue
-    if (out.some(({ audience, seconds }) => audience === request.audience && seconds === request.seconds)) continue
-    out.push({ key: out.length === 0 ? FIRST_TOKEN_KEY : `${FIRST_TOKEN_KEY}-${out.length + 1}`, ...request })
+    const id = getRequestId(source)
+    if (getTokenUse(pod, source).pod === undefined || tokens.has(id)) continue
+    const key = tokens.size === 0 ? FIRST_TOKEN_KEY : `${FIRST_TOKEN_KEY}-${tokens.size + 1}`
+    tokens.set(id, { key, ...getTokenRequest(source) })
   }
-  return out
+  return tokens
 }
 
 function listTokenSources(pod: Pod): Source[] {

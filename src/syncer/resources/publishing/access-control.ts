@@ -9,6 +9,12 @@ import { isLegacyFormat } from '../../translate/last-applied.ts'
 import type { TenantView } from '../../types.ts'
 import { annotations as markKeys } from '../../identity.ts'
 import { isAllowedAnnotation } from '../../policy/host-keys.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+
+const KEYS_COST: Cost = {
+  cause: 'checking metadata.annotations of the object and its backends for access control',
+  fix: 'use fewer annotations or backends',
+}
 
 const anyOf = (words: string): RegExp => new RegExp(`(?:^|-)(?:${words.trim().split(/\s+/).join('|')})(?:-|$)`)
 
@@ -109,8 +115,9 @@ export function findDroppedRestrictions({ rules }: TenantView, { metadata }: Kub
   const { annotations = {} } = metadata
   const kept =
     host !== undefined && isLegacyFormat(host) ? host.metadata.annotations?.[markKeys.managedAnnotations] : undefined
-  const isSynced = (key: string): boolean =>
-    isAllowedAnnotation(rules, key, metadata) || kept?.split(',').includes(key) === true
+  const keptKeys = new Set(kept?.split(','))
+  const isSynced = (key: string): boolean => isAllowedAnnotation(rules, key, metadata) || keptKeys.has(key)
+  chargeWork(Object.keys(annotations).length * 100, KEYS_COST)
   return Object.keys(annotations).filter(
     (key) => !isSynced(key) && (restrictsAccess(key, annotations[key]!) || narrowsCors(key, annotations, isSynced)),
   )

@@ -10,18 +10,35 @@ import { checkRequestedAddress } from './addresses.ts'
 import { findRewrite, UntranslatableError, type Resolver } from './annotation-rewrites.ts'
 import { parseServiceName, translateDnsName } from './dns-names.ts'
 import { checkExternalName } from './external-names.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+
+const REWRITE_COST: Cost = {
+  cause: 'rewriting the names in metadata.annotations of the object and its backends',
+  fix: 'use fewer or shorter annotations that name other objects',
+}
+
+const UNCHANGED: Resolver = {
+  service: (name) => name,
+  dnsName: (name) => name,
+  data: (_, reference) => reference,
+  custom: (_, name) => name,
+  traefik: (_, reference) => reference,
+  network: (reference) => reference,
+  address: (address) => address,
+}
 
 /** Rewrites the chosen annotations. Returns the new values, and a sentence for each annotation that has none. */
 function rewriteAll(
   { metadata }: KubeObject,
   resolver: Resolver,
   isChosen: (key: string) => boolean,
-): Omit<AnnotationReferences, 'uses'> {
+): AnnotationReferences {
   const annotations: StringMap = {}
   const problems = new Map<string, string>()
   for (const [key, value] of Object.entries(metadata.annotations ?? {})) {
     const rewrite = findRewrite(key)
     if (rewrite === undefined || value.trim() === '' || !isChosen(key)) continue
+    chargeWork(value.length * 16, REWRITE_COST)
     try {
       annotations[key] = rewrite(value, resolver)
     } catch (error) {
@@ -37,6 +54,7 @@ export function listAnnotatedServices(object: KubeObject): string[] {
   const { namespace = '' } = object.metadata
   const found: string[] = []
   const collector: Resolver = {
+    ...UNCHANGED,
     service(name) {
       found.push(`Service/${namespace}/${name}`)
       return name
@@ -46,21 +64,38 @@ export function listAnnotatedServices(object: KubeObject): string[] {
       if (named !== undefined) found.push(`Service/${named.namespace}/${named.name}`)
       return name
     },
-    data: (_, reference) => reference,
-    custom: (_, name) => name,
-    traefik: (_, reference) => reference,
-    network: (reference) => reference,
-    address: (address) => address,
   }
   rewriteAll(object, collector, () => true)
   return found
 }
 
+/** The Secrets and ConfigMaps that the allowed annotations of an object name, as `Secret/namespace/name`. */
+export function listAnnotatedData({ rules }: Pick<TenantView, 'rules'>, object: KubeObject): string[] {
+  const found: string[] = []
+  if (object.metadata.annotations === undefined) return found
+  const collector: Resolver = {
+    ...UNCHANGED,
+    data(kind, reference) {
+      const { other = object.metadata.namespace ?? '', name } = parseDataReference(kind, reference)
+      found.push(`${kind}/${other}/${name}`)
+      return reference
+    },
+  }
+  rewriteAll(object, collector, (key) => isAllowedAnnotation(rules, key, object.metadata))
+  return found
+}
+
+/** @throws UntranslatableError */
+function parseDataReference(kind: string, reference: string): { other: string | undefined; name: string } {
+  const [, other, name] = /^(?:([a-z0-9-]+)\/)?([a-z0-9.-]+)$/.exec(reference) ?? []
+  if (name === undefined) throw new UntranslatableError(`does not name a ${kind}: write name or namespace/name`)
+  return { other, name }
+}
+
 export interface AnnotationReferences {
   /** The annotations that name objects, with the host's names. */
   readonly annotations: StringMap
-  /** Secrets and ConfigMaps that they name: `Secret/namespace/name`. */
-  readonly uses: readonly string[]
+
   /** By key: why an annotation cannot be rewritten. */
   readonly problems: ReadonlyMap<string, string>
 }
@@ -69,7 +104,7 @@ export interface AnnotationReferences {
 export function translateAnnotationReferences(view: TenantView, object: KubeObject): AnnotationReferences {
   const { placement } = view.tenant
   const { namespace = '' } = object.metadata
-  const uses: string[] = []
+
   let namespaces: ReadonlySet<string> | undefined
   const resolver: Resolver = {
     service: (name) => view.hostName('Service', namespace, name) ?? placement.sealedName(namespace, name, 63),
@@ -79,9 +114,7 @@ export function translateAnnotationReferences(view: TenantView, object: KubeObje
       return translateDnsName(view, name, namespace)
     },
     data(kind, reference) {
-      const [, other, name] = /^(?:([a-z0-9-]+)\/)?([a-z0-9.-]+)$/.exec(reference) ?? []
-      if (name === undefined) throw new UntranslatableError(`does not name a ${kind}: write name or namespace/name`)
-      uses.push(`${kind}/${other ?? namespace}/${name}`)
+      const { other, name } = parseDataReference(kind, reference)
       const hostName = placement.sealedName(other ?? namespace, name)
       return other === undefined ? hostName : `${placement.namespace(other)}/${hostName}`
     },
@@ -110,7 +143,7 @@ export function translateAnnotationReferences(view: TenantView, object: KubeObje
       return address
     },
   }
-  return { ...rewriteAll(object, resolver, (key) => isAllowedAnnotation(view.rules, key, object.metadata)), uses }
+  return rewriteAll(object, resolver, (key) => isAllowedAnnotation(view.rules, key, object.metadata))
 }
 
 const NETWORKS = 'network-attachment-definitions.k8s.cni.cncf.io'

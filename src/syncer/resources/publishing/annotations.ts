@@ -9,7 +9,7 @@ import {
   isBackendKey,
   restrictsAccess,
 } from './access-control.ts'
-import { translateAnnotationReferences } from './annotation-references.ts'
+import { translateAnnotationReferences, listAnnotatedData } from './annotation-references.ts'
 import { checkExternalName } from './external-names.ts'
 
 interface BackendVerdict {
@@ -91,10 +91,7 @@ export function lacksRestriction(desired: KubeObject, host: KubeObject): boolean
 export function withAnnotationChecks(descriptor: Descriptor): Descriptor {
   return {
     ...descriptor,
-    uses: (object, view) => [
-      ...(descriptor.uses?.(object, view) ?? []),
-      ...translateAnnotationReferences(view, object).uses,
-    ],
+    uses: (object, view) => [...(descriptor.uses?.(object, view) ?? []), ...listAnnotatedData(view, object)],
     toHost(object, view, host) {
       const translation = descriptor.toHost(object, view, host)
       // Deleting an object of another kind, such as a database, could destroy data. It gets no further changes instead.

@@ -9,6 +9,12 @@ import { matches } from '../../policy/host-rules.ts'
 import { PRIVATE_CIDRS } from '../../policy/network-isolation.ts'
 import type { TenantView } from '../../types.ts'
 import { translateDnsName } from './dns-names.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+
+const ADDRESSES_COST: Cost = {
+  cause: 'checking the addresses and names in metadata.annotations',
+  fix: 'use fewer or shorter names',
+}
 
 /** What a host Service has instead of an external name that is not allowed. The name never resolves. */
 export const WITHHELD_NAME = 'not-allowed-by-rule-externalnames.invalid'
@@ -23,9 +29,14 @@ const NUMERIC_NAME = /(?:^|\.)(?:\d+|0x[\da-f]*)$/
 /** Wildcard DNS services resolve a name to the address that it contains. */
 const CONTAINED_ADDRESS = /(?<!\d)(?=(\d{1,3})[.-](\d{1,3})[.-](\d{1,3})[.-](\d{1,3})(?!\d))/g
 
+const RANGES_CHECKED = SENSITIVE_RANGES.length + PRIVATE_CIDRS.length
+/** The steps of parsing an address and a range. */
+const RANGE_STEPS = 300
+
 function isInternalAddress({ hostAddresses }: TenantView, text: string): boolean {
   const parsed = parseAddress(text)
   if (parsed === undefined) return false
+  chargeWork((RANGES_CHECKED + hostAddresses.own.length + hostAddresses.pods.length) * RANGE_STEPS, ADDRESSES_COST)
   const address = formatAddress(extractEmbeddedIPv4(parsed.bytes))
   return [SENSITIVE_RANGES, PRIVATE_CIDRS, hostAddresses.own, hostAddresses.pods].some((ranges) =>
     ranges.some((range) => isInRange(address, range)),

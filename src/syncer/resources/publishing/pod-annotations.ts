@@ -22,7 +22,3 @@ export function translatePodAnnotations(
   if (problem !== undefined) return { rejected: problem[1] }
   return { annotations: Object.fromEntries(Object.entries(annotations).filter(isNew)) }
 }
-
-/** The Secrets and ConfigMaps that those annotations name, as `Secret/namespace/name`. */
-export const listAnnotatedData = (view: TenantView, pod: KubeObject): readonly string[] =>
-  pod.metadata.annotations === undefined ? [] : translateAnnotationReferences(view, pod).uses

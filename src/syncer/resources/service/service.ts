@@ -11,7 +11,7 @@ import { translateLabels, SOURCE_RANGES_ANNOTATION } from '../../translate/metad
 import { getServiceRoutingLabel } from '../pod/node-agent.ts'
 import { describeDroppedRestrictions, findDroppedRestrictions, isBackendKey } from '../publishing/access-control.ts'
 import { checkLoadBalancerIp } from '../publishing/addresses.ts'
-import { translateAnnotationReferences } from '../publishing/annotation-references.ts'
+import { translateAnnotationReferences, listAnnotatedData } from '../publishing/annotation-references.ts'
 import { parseServiceName, translateDnsName } from '../publishing/dns-names.ts'
 import { checkExternalName, EXTERNAL_NAME_ANNOTATION, WITHHELD_NAME } from '../publishing/external-names.ts'
 import { formatLatestEvent, SELECTOR_REASON } from '../../policy/kind-explanation.ts'
@@ -95,7 +95,7 @@ export const services: Descriptor = {
     return named === undefined ? [] : [`Service/${named.namespace}/${named.name}`]
   },
 
-  uses: (service, view) => translateAnnotationReferences(view, service).uses,
+  uses: (service, view) => listAnnotatedData(view, service),
 
   toHost(service: Service, view, host?: Service): Translation {
     const { tenant } = view

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/kinds.ts'
 import type { TenantView, StorageKind } from '../../types.ts'
 import { getRequestedVolumeName } from './objects.ts'
+import { createNameLookup } from '../../translate/lookups.ts'
 
 /** Returns the host name of a claim or snapshot, or undefined if a reference has to wait for it. */
 export function resolveHostName(
@@ -47,6 +48,7 @@ export function findAwaitedClaim(
 ): { readonly absent: string | undefined } | undefined {
   const hostSpec = (host as Pod | undefined)?.spec
   if (hostSpec?.nodeName !== undefined) return undefined
+  const findMounted = createNameLookup(hostSpec?.volumes)
   for (const volume of spec.volumes ?? []) {
     const claimName = volume.persistentVolumeClaim?.claimName
     if (claimName === undefined) continue
@@ -57,7 +59,7 @@ export function findAwaitedClaim(
         absent: exists ? undefined : `spec.volumes: persistentvolumeclaim "${claimName}" not found: create the claim`,
       }
     }
-    const mounted = hostSpec?.volumes?.find((one) => one.name === volume.name)
+    const mounted = findMounted(volume.name)
     if ((mounted?.persistentVolumeClaim?.claimName ?? hostName) !== hostName) return { absent: undefined }
   }
   return undefined

@@ -11,12 +11,18 @@ function collect(sent: unknown, stored: unknown): string[] | undefined {
     return undefined
   if (typeof sent !== 'object' || typeof stored !== 'object') return ['']
   let paths: string[] | undefined
-  if (Array.isArray(sent))
+  if (Array.isArray(sent)) {
+    if (!Array.isArray(stored)) return undefined
+    let byName: ReadonlyMap<string | undefined, readonly unknown[]> | undefined
     for (let i = 0; i < sent.length; i++) {
-      const inner = collect(sent[i], findItem(sent, i, stored))
-      if (inner !== undefined) paths = addPaths(paths, `[${nameOf(sent[i]) ?? i}]`, inner)
+      const name = nameOf(sent[i])
+      // Items without a name are known by their position, unless the host has added items.
+      const isInPlace = sent.length === stored.length && nameOf(stored[i]) === name
+      const named = isInPlace || name === undefined ? undefined : (byName ??= Map.groupBy(stored, nameOf)).get(name)
+      const inner = collect(sent[i], isInPlace ? stored[i] : named?.length === 1 ? named[0] : undefined)
+      if (inner !== undefined) paths = addPaths(paths, `[${name ?? i}]`, inner)
     }
-  else
+  } else
     for (const key in sent) {
       const inner = collect((sent as Record<string, unknown>)[key], fieldOf(stored, key))
       if (inner !== undefined) paths = addPaths(paths, `.${key}`, inner)
@@ -29,19 +35,6 @@ function addPaths(known: string[] | undefined, step: string, inner: readonly str
   for (const path of inner) paths.push(step + path)
   return paths
 }
-
-/** Items without a name are known by their position, unless the host has added items. */
-function findItem(sent: readonly unknown[], index: number, stored: object): unknown {
-  if (!Array.isArray(stored)) return undefined
-  const name = nameOf(sent[index])
-  if (sent.length === stored.length && nameOf(stored[index]) === name) return stored[index]
-  if (name === undefined || stored.length > MAX_SEARCHED_ITEMS) return undefined
-  const named = stored.filter((item) => nameOf(item) === name)
-  return named.length === 1 ? named[0] : undefined
-}
-
-/** Searching is quadratic in the length of a list. */
-const MAX_SEARCHED_ITEMS = 1000
 
 const fieldOf = (map: object, key: string): unknown =>
   Object.hasOwn(map, key) ? (map as Record<string, unknown>)[key] : undefined

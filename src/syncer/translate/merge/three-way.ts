@@ -5,6 +5,12 @@
 import { hash } from 'node:crypto'
 import { equalJson } from '../../../machinery/equality.ts'
 import { isContainer } from '../../../machinery/json-value.ts'
+import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
+
+const MERGE_COST: Cost = {
+  cause: 'merging the lists of the object with those on the host',
+  fix: 'use shorter or fewer nested lists',
+}
 
 /** The structure of a value with short tokens for keys and scalars. Below the depth limit, a whole subtree is one token. */
 export type Fingerprint = string | readonly Fingerprint[] | { readonly [key: string]: Fingerprint }
@@ -32,6 +38,8 @@ export interface Merged {
 }
 
 const TOKEN_CHARS = 8
+/** The steps of hashing a token. */
+const TOKEN_STEPS = 20
 /** Above this number of pairs, list items are paired by position instead of by similarity. */
 const MAX_COMPARISONS = 10_000
 
@@ -44,6 +52,7 @@ const keysOf = (map: Json): string[] => Object.keys(map).filter((key) => map[key
 const below = (level: Level, inList = level.inList === true): Level => ({ ...level, depth: level.depth - 1, inList })
 
 export function takeFingerprint(value: unknown, level: Level): Fingerprint {
+  chargeWork(TOKEN_STEPS, MERGE_COST)
   if (level.depth > 0 && Array.isArray(value)) return value.map((item) => takeFingerprint(item, below(level, true)))
   if (level.depth > 0 && isMap(value)) {
     const keys = keysOf(value).sort()
@@ -184,6 +193,7 @@ function haveSameName(one: unknown, other: unknown): boolean {
 
 /** Counts the scalars that two fingerprints have in the same place. */
 function countShared(one: unknown, other: unknown): number {
+  chargeWork(4, MERGE_COST)
   if (Array.isArray(one) && Array.isArray(other))
     return one.slice(0, other.length).reduce((sum: number, item, index) => sum + countShared(item, other[index]), 0)
   if (isMap(one)) return Object.keys(one).reduce((sum, key) => sum + countShared(one[key], fieldOf(other, key)), 0)
