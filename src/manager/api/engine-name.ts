@@ -4,7 +4,7 @@ import { revertUnappliedEdits } from './spec-in-force.ts'
 import type { VirtualCluster } from './virtual-cluster.ts'
 
 /** Whether kube-apiserver or a quarantine rules out the packed engine, whatever `spec.engine` is. */
-export const requiresDedicated = (object: VirtualCluster, server: UpstreamServer | undefined): boolean =>
+const requiresDedicated = (object: VirtualCluster, server: UpstreamServer | undefined): boolean =>
   server !== undefined || getQuarantineLevel(object.status?.quarantine) !== 'none'
 
 /** Whether the control plane runs in the manager's process, or may move there at any time. */

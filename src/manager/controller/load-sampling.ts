@@ -18,17 +18,17 @@ export function startLoadSampling(context: SamplingContext): () => void {
 }
 
 /** A control plane that is not in memory disturbs no other, so it matters only while it waits for a move. */
-function needsSample({ autoEngine, state, plane }: ClusterRuntime): boolean {
-  if (autoEngine === undefined || state !== 'Serving' || plane === undefined) return false
-  return plane.isDormant !== true || autoEngine.wanted.name === 'dedicated' || autoEngine.failure !== undefined
+function needsSample({ target: { autoChoice, engineFailure }, state, plane }: ClusterRuntime): boolean {
+  if (autoChoice === undefined || state !== 'Serving' || plane === undefined) return false
+  return plane.isDormant !== true || autoChoice.name === 'dedicated' || engineFailure !== undefined
 }
 
 async function sample(context: SamplingContext, runtime: ClusterRuntime): Promise<void> {
   const running = runtime.running!
   const load = await running.plane.sampleLoad()
   running.load = addSample(running.load, load, context.clock.steady())
-  if (runtime.running !== running || runtime.autoEngine === undefined) return
-  const { wanted, failure } = runtime.autoEngine
+  const { autoChoice: wanted, engineFailure: failure } = runtime.target
+  if (runtime.running !== running || wanted === undefined) return
   const facts = observeEngine(context, runtime, wanted)
   if (!equalJson(chooseEngine(facts), wanted) || (failure !== undefined && !facts.hasFailed)) runtime.enqueue()
 }

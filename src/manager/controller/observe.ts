@@ -7,6 +7,7 @@ import { LOST_STATE_ANNOTATION, type VirtualClusterSpec } from '../api/virtual-c
 import { KEPT, PACKED, type EngineFacts } from '../lifecycle/auto-engine.ts'
 import { SCHEDULE_CHECK_MS, type Idleness, type Incident, type Observed } from '../lifecycle/plan.ts'
 import { computeNextWake, getIdleLimitMs } from '../lifecycle/sleep-timing.ts'
+import { isRecent } from '../lifecycle/target.ts'
 import { isForkPending } from '../runtime/actions/fork.ts'
 import { wasUsedSince } from '../runtime/actions/sleep.ts'
 import type { ClusterRuntime } from '../runtime/cluster-runtime.ts'
@@ -80,16 +81,17 @@ export function observeEngine(
   runtime: ClusterRuntime,
   previous: EngineChoice,
 ): EngineFacts {
-  const hasFailed = clock.steady() < (runtime.autoEngine?.failure?.retryAt ?? -Infinity)
+  const { engineFailure } = runtime.target
+  const hasFailed = engineFailure !== undefined && isRecent(engineFailure, clock.steady())
   const facts = { history: runtime.running?.load, hasFailed, isPinned: isPinned(transfers, runtime) }
   // A move that waits for its pod would happen as soon as that is ready.
   return { ...facts, previous: facts.isPinned && runtime.running?.engine === 'packed' ? PACKED : previous }
 }
 
 /** A change of `spec.engine` from `dedicated` to `auto` moves nothing. */
-function findPreviousEngine({ object, runtime: { autoEngine, running } }: Subject): EngineChoice {
+function findPreviousEngine({ object, runtime: { target, running } }: Subject): EngineChoice {
   const recorded = object.status?.engine
-  if (autoEngine !== undefined) return autoEngine.wanted
+  if (target.autoChoice !== undefined) return target.autoChoice
   if (recorded !== undefined) {
     const { name, reason } = recorded
     return reason === 'Busy' || reason === 'Large' || reason === 'Kept' ? { name, reason } : PACKED

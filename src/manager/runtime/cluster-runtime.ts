@@ -9,7 +9,6 @@
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { ObjectName } from '../../syncer/from-host/named-objects.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
-import type { EngineChoice } from '../api/auto-engine.ts'
 import type { ProxySpec } from '../api/expose-proxy.ts'
 import type { ObjectUid, StateId } from '../api/ids.ts'
 import type { UpstreamServer } from '../api/kubernetes.ts'
@@ -29,6 +28,7 @@ import type { IdleProcess } from './idle.ts'
 import { Initializer, type InitializerOptions } from './initializer.ts'
 import { ConfigReferences } from './settings/config-references.ts'
 import type { SyncLatency } from './sync-latency.ts'
+import { TargetRecord } from './target-record.ts'
 
 export interface RuntimeServices extends InitializerOptions, ExposureMonitorOptions {
   readonly coordinator: Coordinator
@@ -71,21 +71,6 @@ export interface Syncing {
   lostClaims?: number | undefined
 }
 
-interface FailedMove {
-  readonly server: UpstreamServer | undefined
-  readonly message: string
-  /** The value of RETRY_VERSION_ANNOTATION during the attempt. */
-  readonly retry: string | undefined
-}
-
-/** Why `spec.engine: auto` has not got a dedicated control plane. */
-export interface EngineFailure {
-  readonly reason: 'InsufficientMemory' | 'StartFailed'
-  readonly cause: string
-  /** On the steady clock. */
-  readonly retryAt: number
-}
-
 /** The delay before a control plane that has exited is restarted. */
 export const RESTART_DELAY_MS = 1000
 
@@ -96,6 +81,7 @@ export class ClusterRuntime {
   /** `namespace/name` */
   readonly key: string
   readonly trial: TrialRecord
+  readonly target = new TargetRecord()
   state: State = 'Starting'
   running: Running | undefined
   standby: Standby | undefined
@@ -112,16 +98,6 @@ export class ClusterRuntime {
   namedObjects: readonly ObjectName[] = []
   /** Whether a step waits for a dormant control plane to start. */
   reconcilesOnUse = false
-
-  /** The API server that has not become ready. Each attempt interrupts the previous one, so only a user starts another. */
-  failedMove: FailedMove | undefined
-  /** Present while `spec.engine: auto` decides. During the wait for a pod, `wanted` differs from the running engine. */
-  autoEngine: { readonly wanted: EngineChoice; readonly failure: EngineFailure | undefined } | undefined
-  /** The target of a move that has the event EngineChanging, until a control plane has started. */
-  announcedEngine: Running['engine'] | undefined
-
-  /** The last exit of a control plane that the manager has not stopped, until it has an event. */
-  unreportedExit: { readonly engine: Running['engine']; readonly reason: string } | undefined
 
   /** See `Observed`. */
   isWakeRequested = false
@@ -186,8 +162,8 @@ export class ClusterRuntime {
 
   /** Whether a packed control plane serves in place of the dedicated one that `spec.engine: auto` has chosen. */
   get awaitsDedicated(): boolean {
-    const { wanted, failure } = this.autoEngine ?? {}
-    return this.running?.engine === 'packed' && (wanted?.name === 'dedicated' || failure !== undefined)
+    const { autoChoice, engineFailure } = this.target
+    return this.running?.engine === 'packed' && (autoChoice?.name === 'dedicated' || engineFailure !== undefined)
   }
 
   /** Watches what `spec.authenticationFrom` refers to. */
@@ -353,7 +329,7 @@ export class ClusterRuntime {
     void plane.exited.then((reason) => {
       if (this.running !== running) return
       log.warn(`the ${engine} control plane of virtual cluster ${this.key} exited`, { uid: this.id, reason })
-      this.unreportedExit = { engine, reason }
+      this.target.recordExit({ engine, reason })
       if (this.state === 'Serving') this.enter('Starting')
       this.enqueue(RESTART_DELAY_MS)
       return this.stop()

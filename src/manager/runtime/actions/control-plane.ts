@@ -2,31 +2,27 @@
 import type { RestoreSource } from '../../../cluster/backup/restore.ts'
 import type { ApiProxy } from '../../../cluster/contract.ts'
 import { StaleStateError } from '../../../cluster/storage/revision-check.ts'
-import type { EngineName } from '../../api/auto-engine.ts'
 import { mayRunPacked } from '../../api/engine-name.ts'
 import { fingerprintFields, IMMUTABLE_FIELDS, listFields } from '../../api/fields.ts'
-import type { UpstreamServer } from '../../api/kubernetes.ts'
-import { isQuarantined } from '../../api/quarantine.ts'
 import { readSavedPort } from '../../backup/saved-port.ts'
 import type { ControlPlaneSpec } from '../../engines/engine.ts'
 import { encodeSpec } from '../../engines/remote/protocol.ts'
 import { computeDigest } from '../../init/content.ts'
+import type { Target } from '../../lifecycle/target.ts'
 import { toApiServerAddress } from '../../networking/address.ts'
 import { listClusterDomains } from '../../networking/dns-settings.ts'
 import { findSeenRevision } from '../../state/outdated.ts'
 import { addRecoveryAdvice, RecoveryRequiredError } from '../../state/recovery.ts'
-import type { Running } from '../cluster-runtime.ts'
+import type { ClusterRuntime, Running } from '../cluster-runtime.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
 import { listServerNames } from '../kubeconfigs/formats.ts'
 import { listIssuerNames } from '../settings/issuer.ts'
-import { ensureEngine } from './auto-engine.ts'
 import { findPublishedPort, listHostNames, type ApiAddresses } from './expose.ts'
 import { deleteControlPlanePods } from './release.ts'
-import { ensureServer, type Placed } from './server.ts'
 
 const EFFECTIVE_FIELDS = listFields('effect', 'configure', 'restart', 'resync')
 
-interface StartInputs {
+export interface StartInputs {
   readonly settings: ResolvedSettings
   readonly addresses: ApiAddresses
   readonly proxy: ApiProxy
@@ -60,60 +56,14 @@ export function openPort(
   })
 }
 
-/** @throws RecoveryRequiredError */
-export function ensureControlPlane(
+/** Applies the settings to the control plane that runs, or replaces it. @throws RecoveryRequiredError, FlagsRejectedError */
+export async function runControlPlane(
   context: ReconcileContext,
   current: Reconciliation,
   inputs: StartInputs,
-): Promise<Placed> {
-  reportExit(context, current)
-  return ensureServer(context, current, inputs.settings, (server) =>
-    ensureEngine(context, current, server, (engine) => runWith(context, current, inputs, server, engine)),
-  )
-}
-
-/** A quick restart does not change the status, so only this shows a crash loop. */
-function reportExit(context: ReconcileContext, { object, runtime }: Reconciliation): void {
-  if (runtime.unreportedExit === undefined) return
-  const { engine, reason } = runtime.unreportedExit
-  runtime.unreportedExit = undefined
-  context.countExit(engine)
-  context.event(object, 'Warning', 'ControlPlaneExited', `the ${engine} control plane is restarting: ${reason}`)
-}
-
-/** What runs now keeps running until the pod of a dedicated control plane is ready. */
-async function runWith(
-  context: ReconcileContext,
-  current: Reconciliation,
-  inputs: StartInputs,
-  server: UpstreamServer | undefined,
-  engine: EngineName,
-): Promise<Placed> {
+  spec: ControlPlaneSpec,
+): Promise<Running> {
   const { object, runtime } = current
-  let spec = buildSpec(context, current, inputs, server, engine)
-  const {
-    pod,
-    condition: podCondition,
-    hasRejectedFlags,
-  } = (await context.engines.dedicated.place(spec, runtime.running?.plane)) ?? {}
-  const conditions = podCondition === undefined ? [] : [podCondition]
-  // A pod has the containers of one API server.
-  if (pod !== undefined)
-    spec = { ...spec, pod, kubernetes: pod === runtime.running?.plane.pod ? runtime.running.server : server }
-  else if (podCondition !== undefined && podCondition[2] !== 'NotInstalled') {
-    // A quarantined cluster must leave the manager's process at once.
-    if (runtime.running?.engine !== 'packed' || isQuarantined(object)) {
-      if (runtime.state === 'Serving') runtime.enter('Starting')
-      await runtime.stop()
-      return {
-        running: undefined,
-        blocker: { reason: 'WaitingForPod', message: podCondition[3] },
-        conditions,
-        hasRejectedFlags,
-      }
-    }
-    spec = { ...spec, engine: 'packed', kubernetes: undefined }
-  }
   const fingerprint = computeDigest(
     JSON.stringify([encodeSpec(spec), fingerprintFields(object.spec, EFFECTIVE_FIELDS)]),
   )
@@ -123,31 +73,33 @@ async function runWith(
     (running.fingerprint === fingerprint || (await running.plane.configure(spec)) === 'applied')
   ) {
     running.fingerprint = fingerprint
-    return { running, conditions }
+    return running
   }
   if (running !== undefined && running.engine !== spec.engine) {
     const message = `the control plane is moving from the ${running.engine} to the ${spec.engine} engine; API requests wait until its data is loaded`
     context.event(object, 'Normal', 'EngineChanging', message)
-    runtime.announcedEngine = spec.engine
+    runtime.target.announceMove(spec.engine)
   }
-  if (runtime.state === 'Serving') runtime.enter('Starting')
-  await runtime.stop()
-  if (running?.plane.pod !== undefined && pod === undefined) await deleteControlPlanePods(context, runtime.id)
+  await stopForStart(runtime)
+  if (running?.plane.pod !== undefined && spec.pod === undefined) await deleteControlPlanePods(context, runtime.id)
   const started = await start(context, current, inputs, spec, fingerprint)
   // With `status.engine`, the event follows from the status and has the cause: see lifecycle/events.ts.
   const isInStatus = object.spec.engine === 'auto' && object.status?.engine !== undefined
-  if (runtime.announcedEngine === spec.engine && !isInStatus)
+  if (runtime.target.finishMove(spec.engine) && !isInStatus)
     context.event(object, 'Normal', 'EngineChanged', `the control plane is ${spec.engine}`)
-  runtime.announcedEngine = undefined
-  return { running: started, conditions }
+  return started
 }
 
-function buildSpec(
+export function stopForStart(runtime: ClusterRuntime): Promise<void> {
+  if (runtime.state === 'Serving') runtime.enter('Starting')
+  return runtime.stop()
+}
+
+export function buildSpec(
   context: ReconcileContext,
   { object, owner, runtime }: Reconciliation,
   { settings: { access, isolation, rules, dns }, addresses }: StartInputs,
-  server: UpstreamServer | undefined,
-  engine: EngineName,
+  { engine, server }: Target,
 ): ControlPlaneSpec {
   const { nodes, storeLimit, credentialsVersion } = object.spec
   const mixed = nodes === 'mixed'
@@ -191,7 +143,7 @@ async function start(
   const complete = {
     ...spec,
     proxy,
-    isOptional: runtime.autoEngine !== undefined,
+    isOptional: runtime.target.autoChoice !== undefined,
     ...(revision > 0 && { seen: { revision, older: mayBeOlder ? 'accept' : 'refuse' } as const }),
     // An API server that has failed to start may have consumed the upload before the previous one starts.
     ...(backup && transfers.hasUpload(runtime.id) && { incoming: backup }),

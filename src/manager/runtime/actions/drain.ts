@@ -9,8 +9,9 @@ import type { Outcome } from '../../lifecycle/status.ts'
 import { RecoveryRequiredError } from '../../state/recovery.ts'
 import type { ClusterRuntime } from '../cluster-runtime.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
-import { ensureControlPlane, openPort } from './control-plane.ts'
+import { openPort } from './control-plane.ts'
 import { exposeApiServer, publishEndpoint } from './expose.ts'
+import { ensureControlPlane } from './target.ts'
 
 /** A pod that outlasts its grace period by this long is stuck, for example on a lost node, and needs no API server. */
 const STUCK_AFTER_MS = 30_000
@@ -38,7 +39,7 @@ export async function drain(
   if (pods.every(({ metadata }) => Date.parse(metadata.deletionTimestamp ?? '') < stuckBefore)) {
     runtime.isDrained = true
     // The load that needed a dedicated control plane has ended.
-    runtime.autoEngine &&= { ...runtime.autoEngine, failure: undefined }
+    runtime.target.forgetEngineFailure()
     runtime.hasStuckPods = pods.length > 0
     return undefined
   }

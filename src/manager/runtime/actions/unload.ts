@@ -39,7 +39,7 @@ export function watchIdleness(
     maySleep(sleep) ||
     isSyncStopped(object.status?.quarantine) ||
     // The return to the packed engine frees the pod too, and needs samples of the quiet control plane.
-    (runtime.autoEngine !== undefined && runtime.autoEngine.wanted.reason !== 'Large') ||
+    (runtime.target.autoChoice !== undefined && runtime.target.autoChoice.reason !== 'Large') ||
     initConditions.some(([, value, reason]) => value !== 'True' && reason !== 'Quarantined')
   if (mustRun || running === undefined) runtime.stopWatchingIdleness()
   else runtime.idleProcess ??= followProcess(context, runtime, running)

@@ -3,6 +3,7 @@ import { formatBytes } from '../../../apiserver/registry/store-limit.ts'
 import type { EngineChoice, EngineStatus } from '../../api/auto-engine.ts'
 import type { ConditionUpdate } from '../../api/reasons.ts'
 import { AUTO_ENGINE } from '../../lifecycle/auto-engine.ts'
+import { shortenCause } from '../../lifecycle/target.ts'
 import type { Running } from '../cluster-runtime.ts'
 import type { Subject } from '../context.ts'
 
@@ -20,12 +21,14 @@ export function describeEngine(
   { engine }: Running,
 ): { readonly choice: EngineStatus; readonly condition: ConditionUpdate } | undefined {
   if (object.spec.engine !== 'auto') return undefined
-  const { wanted = { name: 'dedicated', reason: 'Required' }, failure } = runtime.autoEngine ?? {}
+  const { autoChoice: wanted = { name: 'dedicated', reason: 'Required' }, engineFailure: failure } = runtime.target
   if (failure !== undefined) {
-    const message = `the control plane stays packed, because no dedicated one can start: ${failure.cause}. The manager tries again after ${AUTO_ENGINE.retryMs / 60_000} minutes`
+    const reason =
+      failure.kind === 'NoMemory' || failure.kind === 'NoMemoryToMove' ? 'InsufficientMemory' : 'StartFailed'
+    const message = `the control plane stays packed, because no dedicated one can start: ${shortenCause(failure.problem ?? failure.message)}. The manager tries again after ${AUTO_ENGINE.retryMs / 60_000} minutes`
     return {
-      choice: { name: 'packed', reason: failure.reason },
-      condition: ['EngineChosen', 'False', failure.reason, message],
+      choice: { name: 'packed', reason },
+      condition: ['EngineChosen', 'False', reason, message],
     }
   }
   if (engine !== wanted.name) {
