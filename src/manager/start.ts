@@ -289,7 +289,6 @@ function createReconciler(
       return new Standby({ id, fairShare, clock, onWake, onError }, settings)
     },
     enqueue: (owner, delayMs) => (delayMs === undefined ? parts.enqueue(owner) : parts.queue.addAfter(owner, delayMs)),
-    requeue: (object, delayMs) => parts.queue.addAfter(toOwner(object), delayMs),
     countEngineMove: parts.options.countEngineMove,
     countExit: parts.options.countExit,
     event,

@@ -22,8 +22,17 @@ test('only ApiPorts chooses and opens the ports of clusters', () => {
   assert.deepEqual(findFiles(/candidatePorts|new Router\(|router\.listen\(/), ['ports/api-ports.ts'])
 })
 
-test('only a pass writes the phase', () => {
-  assert.deepEqual(findFiles(/statusWriter\.updateStatus\(/), ['controller/pass.ts'])
+test('every write of the status of a VirtualCluster names its owner, and only a pass writes as one', () => {
+  const patching = findFiles(/subresource: 'status'/).filter((file) => !file.startsWith('cluster-api/'))
+  assert.deepEqual(patching, ['api/status-fields.ts'])
+  assert.deepEqual(findFiles(/(updateStatus|patchStatus)\([^)]*'pass'/), ['controller/pass.ts'])
+})
+
+test('actions and reports return a delay instead of requesting it', () => {
+  assert.deepEqual(
+    findFiles(/[er][ne]queue\([^)]/).filter((file) => /^runtime\/(actions|reports)\//.test(file)),
+    [],
+  )
 })
 
 test('only the set-up knows whether a manager is a replica', () => {

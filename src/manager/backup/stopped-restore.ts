@@ -3,8 +3,6 @@
  * of it, and a restore is idempotent, so the next call completes an interrupted one.
  */
 import { bootstrapEntries, DEFAULT_SERVICE_CIDR } from '../../apiserver/bootstrap/entries.ts'
-import type { Client } from '../../client/contract.ts'
-import { resources } from '../../client/resources.ts'
 import { IDENTITY_KEY } from '../../cluster/pki/identity.ts'
 import type { Store } from '../../store/contract.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
@@ -21,7 +19,6 @@ import type { PendingRestore } from './pending-restores.ts'
 import type { Transfers } from './transfers.ts'
 
 export interface StoppedRestoreContext {
-  readonly host: Client
   readonly store: Store
   readonly budget: MemoryBudget
   readonly syncer: Pick<Syncer, 'newestOnHost' | 'serviceRange' | 'giveUpStorage'>
@@ -31,22 +28,19 @@ export interface StoppedRestoreContext {
 
 /**
  * Returns whether it has restored an upload, which a quarantine prevents. The caller must not start the control plane meanwhile.
+ * @param forgetInit removes `status.init`, because the next start must not assume that the restored data has the initial content
  * @throws RecoveryRequiredError if the data does not fit into memory; the budget enqueues the cluster once it does
  */
 export async function restoreStopped(
   context: StoppedRestoreContext,
   object: VirtualCluster,
   id: StateId,
+  forgetInit: () => Promise<void>,
 ): Promise<boolean> {
-  const { host, states, transfers } = context
+  const { states, transfers } = context
   if (!transfers.hasUpload(id) || isQuarantined(object)) return false
   await transfers.consumeUpload(object, id, async (upload) => {
-    // The next start must not assume that the restored data has the initial content.
-    if (object.status?.init !== undefined) {
-      const { name = '', namespace = '', uid } = object.metadata
-      const patch = { type: 'merge', body: { metadata: { uid }, status: { init: null } } } as const
-      await host.patch(resources.virtualclusters, name, patch, { namespace, subresource: 'status' })
-    }
+    if (object.status?.init !== undefined) await forgetInit()
     await writeKeyspace(context, object, id, upload)
     if (upload.deleteNewerVolumes === true) await context.syncer.giveUpStorage(id)
     // An existing record has the settings that the state was created with, which the spec may contradict.

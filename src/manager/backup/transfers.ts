@@ -52,6 +52,7 @@ import { addAnnotations, replaceAnnotations } from '../api/annotations.ts'
 import { chooseRestoredDataId } from '../state/data-ids.ts'
 import { describeOutdatedCopy } from '../state/outdated.ts'
 import { hasPhase } from '../api/readiness.ts'
+import { patchStatus } from '../api/status-fields.ts'
 
 export interface TransfersOptions extends BackupServerOptions, SurroundingsOptions {
   readonly copies: CopyAdmission
@@ -459,12 +460,10 @@ export class Transfers {
     const { metadata, spec, status } = object
     validateRestore(object, dataVersion, spec.kubernetes?.version ? resolveServer(spec) : undefined)
     if (status?.version !== undefined) return
-    const body = {
-      metadata: { uid: metadata.uid },
-      status: { ...(!hasPhase(object) && { phase: 'Pending' }), dataVersion },
-    }
-    const where = { namespace: metadata.namespace!, subresource: 'status' }
-    await this.#options.host.patch(resources.virtualclusters, metadata.name!, { type: 'merge', body }, where)
+    await patchStatus(this.#options.host, 'transfers', metadata, {
+      ...(!hasPhase(object) && { phase: 'Pending' }),
+      dataVersion,
+    })
   }
 
   async #commit(id: StateId, kind: RestoreKind, place: string, usage: Usage): Promise<void> {

@@ -12,12 +12,14 @@ import { WAKE_ANNOTATION } from '../api/sleep.ts'
 import { LOST_STATE_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import { hasEngineChanged, listEvents } from '../lifecycle/events.ts'
 import { plan, type Desired, type Plan } from '../lifecycle/plan.ts'
+import type { Recheck } from '../lifecycle/recheck.ts'
 import { computeStatus, type Outcome } from '../lifecycle/status.ts'
 import { describeQuarantine } from '../quarantine/condition.ts'
 import { addUnusedRevision } from '../runtime/actions/sleep.ts'
 import { sampleTraffic } from '../runtime/actions/traffic.ts'
-import { attributeSteps, settle, type ReconcileContext, type Subject } from '../runtime/context.ts'
+import { attributeSteps, settle, type ReconcileContext, type Reconciliation, type Subject } from '../runtime/context.ts'
 import { converge } from '../runtime/converge.ts'
+import type { StatusUpdate } from '../runtime/status-writer.ts'
 import type { ValidSpec } from '../state/valid-specs.ts'
 import { markServed, markUnserved } from './classes/held-fields.ts'
 import type { SettingsChoice } from './desired.ts'
@@ -71,8 +73,9 @@ export class Pass {
       const observed = await step(observe(context, subject, choice.settings?.spec))
       const idleness = isApplied ? await observeIdleness(context, subject, choice.settings?.spec.sleep) : undefined
       const next = plan(describeDesired(subject.object, choice), { ...observed, isDelayed, idleness })
-      if (next.recheckMs !== undefined) runtime.enqueue(next.recheckMs)
-      if (isApplied && next.state === 'Serving') return step(sampleTraffic(context, subject, next))
+      this.#schedule(next)
+      if (isApplied && next.state === 'Serving')
+        return this.#schedule(await step(sampleTraffic(context, subject, next)))
       if (next.decision === 'reject') await this.#rejectDecision()
       const outcome = await step(this.carryOut(next))
       isApplied = outcome?.state === 'Serving' && outcome.blocker === undefined
@@ -95,10 +98,25 @@ export class Pass {
     const saved = valid && hasData ? this.#saveSpec(valid) : Promise.resolve()
     const spec = next.state === 'Copying' ? object.spec : (settings?.spec ?? object.spec)
     const reportProgress = (progress: Outcome): Promise<void> => this.#write(next, progress)
-    const current = { ...this.subject, object: { ...object, spec }, plan: next, signal: this.#signal, reportProgress }
-    const [outcome] = await settle(converge(context, current, settings), saved)
+    const recordFields: Reconciliation['recordFields'] = (fields) => this.record(object, { fields })
+    const current = {
+      ...this.subject,
+      object: { ...object, spec },
+      plan: next,
+      signal: this.#signal,
+      reportProgress,
+      recordFields,
+    }
+    const [convergence] = await settle(converge(context, current, settings), saved)
+    this.#schedule(convergence)
+    const { outcome } = convergence
     if (outcome !== undefined) await this.#report(next, await addUnusedRevision(context, this.subject, next, outcome))
     return outcome
+  }
+
+  /** Writes a part of the status, on which the next step depends. The phase and the other conditions follow with an outcome. */
+  record(object: VirtualCluster, update: StatusUpdate): Promise<void> {
+    return this.#context.statusWriter.updateStatus('pass', object, update)
   }
 
   /** The stop and the incident stay as they are recorded, so an error wakes no cluster. */
@@ -124,6 +142,11 @@ export class Pass {
       ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see ${formatDocsLink('operations/backup-and-restore.md#undo-the-deletion-of-a-virtualcluster-the-crd-or-the-namespace')}`
       : messageOf(error)
     await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
+  }
+
+  /** The queue keeps the earliest of several delays. */
+  #schedule({ recheckMs }: Recheck): void {
+    if (recheckMs !== undefined) this.subject.runtime.enqueue(recheckMs)
   }
 
   async #saveSpec(valid: ValidSpec): Promise<void> {
@@ -221,7 +244,9 @@ export class Pass {
     const fields = { unappliedFields, invalidFields, awaitedVersion, ...outcome.fields }
     const status = computeStatus(latest.status, carriedOut, facts, { ...outcome, fields })
     runtime.isStatusUncertain = true
-    await statusWriter.updateStatus(object, status)
+    const removed = Object.fromEntries(Object.keys(latest.status ?? {}).map((field) => [field, undefined]))
+    // The guard keeps a patch that reaches the host after a takeover from erasing a later stop.
+    await this.record(object, { fields: { ...removed, ...status }, isGuarded: true })
     runtime.isStatusUncertain = false
     if (hasEngineChanged(latest.status, status)) context.countEngineMove(status.engine!.name)
     const afterIdle = this.choice.settings?.spec.sleep?.afterIdle

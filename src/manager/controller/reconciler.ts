@@ -13,7 +13,6 @@ import {
 import { plan } from '../lifecycle/plan.ts'
 import { deleteState } from '../runtime/actions/purge.ts'
 import { release } from '../runtime/actions/release.ts'
-import type { ClusterRuntime } from '../runtime/cluster-runtime.ts'
 import { attributeSteps, type Subject } from '../runtime/context.ts'
 import { OwnershipLostError } from '../runtime/status-writer.ts'
 import { describeAdoption, isLost } from '../state/recovery.ts'
@@ -129,8 +128,8 @@ export class Reconciler {
     runtime.trial.observe(assigned.object, isPacked(assigned.object))
     const step = attributeSteps(context, runtime)
     try {
-      pass.subject = await step(this.#claim(pass.subject, assigned))
-      const isDelayed = await step(this.#followQuarantine(pass.subject.object, runtime))
+      pass.subject = await step(this.#claim(pass, assigned))
+      const isDelayed = await step(this.#followQuarantine(pass))
       pass.choice = await step(this.#readSettings(pass.subject, isDelayed))
       await pass.run(isDelayed)
       await context.transfers.unmarkRestored(pass.subject.object, runtime.id)
@@ -148,14 +147,17 @@ export class Reconciler {
   }
 
   /** Binds the VirtualCluster to its class, its state and this manager, and answers its request for a transfer. */
-  async #claim(subject: Subject, assigned: ClassAssignment): Promise<Subject> {
+  async #claim(pass: Pass, assigned: ClassAssignment): Promise<Subject> {
     const context = this.#context
+    const { subject } = pass
     const { state } = subject
     await adoptInitSecrets(context, subject)
     const level = getQuarantineLevel(assigned.object.status?.quarantine)
     context.transfers.enforceQuarantine(state.id, level)
     const { object: bound, wanted }: ClassChoice =
-      level === 'stopped' ? { object: assigned.object } : await chooseClass(context, assigned, state)
+      level === 'stopped'
+        ? { object: assigned.object }
+        : await chooseClass(context, assigned, state, (update) => pass.record(assigned.object, update))
     // A cluster with a lost state is not claimed: the manager that has the state may return.
     const takes = !isLost(bound, state) || bound.metadata.annotations?.[LOST_STATE_ANNOTATION] !== undefined
     const adoption = describeAdoption(bound, state)
@@ -168,9 +170,10 @@ export class Reconciler {
   }
 
   /** Removes the strikes and the suspicion that have expired. Returns whether the start of a suspect is delayed. */
-  async #followQuarantine(cached: VirtualCluster, runtime: ClusterRuntime): Promise<boolean> {
+  async #followQuarantine(pass: Pass): Promise<boolean> {
     const { statusWriter, now } = this.#context
-    const object = statusWriter.getLatest(cached)
+    const { runtime } = pass.subject
+    const object = statusWriter.getLatest(pass.subject.object)
     runtime.checkHeld()
     const trial = runtime.trial.observe(object, isPacked(object))
     const { quarantine } = object.status ?? {}
@@ -178,7 +181,8 @@ export class Reconciler {
       const strikes = dropExpiredStrikes(quarantine, now())
       const suspicion = trial && quarantine.suspicion
       const remaining = (strikes ?? suspicion) && { ...(strikes && { strikes }), ...(suspicion && { suspicion }) }
-      await statusWriter.trimQuarantine(object, remaining)
+      // A manager that is exiting may have added a strike.
+      await pass.record(object, { fields: { quarantine: remaining }, isGuarded: true })
     }
     if (trial !== undefined) runtime.enqueue(Math.ceil(trial.remainingMs))
     return trial?.phase === 'waiting'

@@ -40,7 +40,13 @@ export function createBackupScheduler(options: ScheduledBackupsOptions): BackupS
           return undefined
         }),
       ),
-    writeStatus: (object, { backup, condition }) => statusWriter.updateBackup(object, backup, condition),
+    // A reconciliation may write the conditions at the same time.
+    writeStatus: (object, { backup, condition }) =>
+      statusWriter.updateStatus('backups', statusWriter.getLatest(object), {
+        fields: { ...(backup && { backup }) },
+        conditions: { BackedUp: condition },
+        isGuarded: true,
+      }),
   })
 }
 
@@ -59,7 +65,9 @@ async function takeBackup(
   if (runtime === undefined || runtime.state === 'Starting' || runtime.state === 'Restoring') return undefined
   if (runtime.hasCurrentData && !transfers.hasUpload(runtime.id)) {
     // After a rollback of the store, the backups of the older data would otherwise displace this one.
-    await statusWriter.raiseRevision(object, await describeStoredState(options.store, object, runtime.id))
+    const state = await describeStoredState(options.store, object, runtime.id)
+    if (state !== undefined && state.revision > (statusWriter.getLatest(object).status?.state?.revision ?? Infinity))
+      await statusWriter.updateStatus('backups', object, { fields: { state } })
     const request = { object, stateId: runtime.id, backup, signal }
     const result = await runBackup({ ...options, now: () => clock.now() }, request)
     if (result.retentionWarning !== undefined)

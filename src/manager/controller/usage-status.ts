@@ -1,5 +1,6 @@
 /** Updates the quota usage, the numbers of outdated pods and of held-back and unsynced objects, and the sync latency in the status of each VirtualCluster. */
 import type { Informer } from '../../client/contract.ts'
+import { ignoreReasons } from '../../client/errors.ts'
 import type { StatusWriter } from '../runtime/status-writer.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import { getUid, toStateId } from '../api/ids.ts'
@@ -56,13 +57,15 @@ async function updateUsageStatus(options: UsageStatusOptions): Promise<void> {
     const hasQuota = Object.keys(status.isolation?.quota ?? {}).length > 0
     const used = hasQuota ? ((await runtime.running?.plane.readQuotaUsage()) ?? status.used) : undefined
     const waitMilliseconds = latency.take(status.waitMilliseconds)
-    await statusWriter.updateUsage(object, {
-      ...(used !== undefined && { used }),
-      ...(outdatedPods > 0 && { outdatedPods }),
-      ...(heldBackObjects > 0 && { heldBackObjects }),
-      ...(unsyncedObjects > 0 && { unsyncedObjects }),
-      ...(waitMilliseconds !== undefined && { waitMilliseconds }),
-    })
+    const fields = {
+      used,
+      outdatedPods: outdatedPods || undefined,
+      heldBackObjects: heldBackObjects || undefined,
+      unsyncedObjects: unsyncedObjects || undefined,
+      waitMilliseconds,
+    }
+    // The VirtualCluster may have been deleted or recreated.
+    await statusWriter.updateStatus('usage', object, { fields }).catch(ignoreReasons('NotFound', 'Conflict'))
     // The reconciler derives the condition Synced from this field.
     if (heldBackObjects !== (status.heldBackObjects ?? 0)) runtime.enqueue()
     if (isLostClaimsOutdated(status, runtime.running?.syncing?.lostClaims, syncer.countLostClaims(id)))

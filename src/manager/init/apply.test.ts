@@ -194,6 +194,26 @@ test('ensureInit deletes the Helm Job of a quarantined cluster and its permissio
   assert.equal(runtime.running.helmJobDeletion, helmJobDeletion)
 })
 
+test('ensureInit repeats a failed deletion of the Helm Job after the delay that it returns', async (t) => {
+  const strike = { time: '2026-01-01T00:00:00Z', cause: 'Crash', work: 'Reconcile' }
+  const status = { quarantine: { strikes: { a: strike, b: strike } } }
+  const object = { metadata: {}, spec: { init: { charts: [] } }, status }
+  let now = 0
+  const log = { warn: t.mock.fn() }
+  const context = { statusWriter: { getLatest: () => object }, clock: { steady: () => now }, log }
+  const runtime = { running: {}, enqueue: t.mock.fn() }
+  const client = new Proxy({}, { get: () => () => Promise.reject(new Error('unavailable')) })
+  async function reconcile() {
+    const { recheckMs } = await ensureInit(context, { object, runtime }, {}, {}, { client })
+    await runtime.running.helmJobDeletion
+    return [recheckMs, log.warn.mock.callCount(), runtime.enqueue.mock.callCount()]
+  }
+  assert.deepEqual(await reconcile(), [undefined, 1, 1])
+  assert.deepEqual(await reconcile(), [60_000, 1, 1])
+  now = 60_000
+  assert.deepEqual(await reconcile(), [undefined, 2, 2])
+})
+
 test('ensureInit starts no work for the content that a stored status describes', async () => {
   const context = {
     statusWriter: { getLatest: (object) => object },

@@ -4,6 +4,7 @@ import type { LifecycleStatus } from '../api/lifecycle.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
 import type { Condition, Phase, VirtualClusterStatus } from '../api/virtual-cluster.ts'
 import type { Desired, Plan } from './plan.ts'
+import type { Recheck } from './recheck.ts'
 import { STATES, type Blocker, type State } from './states.ts'
 
 /** An undefined value removes the field. */
@@ -13,8 +14,13 @@ export type StatusFields = {
     | undefined
 }
 
+/** What one action adds to an outcome. */
+export interface ActionResult extends Recheck {
+  readonly conditions: readonly ConditionUpdate[]
+}
+
 /** What carrying out a plan has achieved. */
-export interface Outcome {
+export interface Outcome extends Recheck {
   readonly state: State
   readonly blocker?: Blocker | undefined
   /** Names the host pods that are still terminating. */

@@ -16,7 +16,6 @@ export interface ExposureMonitorOptions {
   readonly clock: Clock
   /** Addresses that probes may connect to. @default see EgressOptions */
   readonly egress?: EgressOptions | undefined
-  requeue(object: VirtualCluster, delayMs: number): void
   event(object: VirtualCluster, type: 'Warning', reason: string, message: string): void
 }
 
@@ -37,11 +36,14 @@ let defaultLookup: Lookup | undefined
 
 export class ExposureMonitor implements Disposable {
   readonly #options: ExposureMonitorOptions
+  readonly #onChange: () => void
   #checks: Checks | undefined
   #isDisposed = false
 
-  constructor(options: ExposureMonitorOptions) {
+  /** @param onChange called when a check has a new result */
+  constructor(options: ExposureMonitorOptions, onChange: () => void) {
     this.#options = options
+    this.#onChange = onChange
   }
 
   /** Returns the addresses that were published for a cluster's endpoint name, which its certificate must cover. */
@@ -83,7 +85,7 @@ export class ExposureMonitor implements Disposable {
     const { clock } = this.#options
     const lookup = (defaultLookup ??= createLookup())
     const warn = (reason: string, message: string) => this.#options.event(object, 'Warning', reason, message)
-    const common = { ...parseEndpoint(endpoint), clock, onChange: () => this.#options.requeue(object, 0) }
+    const common = { ...parseEndpoint(endpoint), clock, onChange: this.#onChange }
     const limitation = describeSniLimitation(object.spec)
     if (limitation !== undefined) warn('InClusterClientsUnsupported', limitation)
     // kube-proxy serves a node port; no other controller is involved.

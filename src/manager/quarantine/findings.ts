@@ -1,7 +1,7 @@
 /** Brings findings to the host. */
 import type { Client } from '../../client/contract.ts'
-import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
+import { patchStatus } from '../api/status-fields.ts'
 import type { Finding } from './blame.ts'
 
 /** Idempotent. A VirtualCluster that was deleted or recreated is skipped. */
@@ -9,9 +9,8 @@ export async function reportFindings(host: Client, findings: readonly Finding[])
   const report = async ({ namespace, name, uid, patch }: Finding): Promise<void> => {
     // A merge patch would keep the worker of an earlier suspicion.
     const quarantine = patch.suspicion ? { ...patch, suspicion: { worker: null, ...patch.suspicion } } : patch
-    const body = { metadata: { uid }, status: { quarantine } }
     try {
-      await host.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace, subresource: 'status' })
+      await patchStatus(host, 'watchdog', { namespace, name, uid }, { quarantine })
     } catch (error) {
       if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict') && !isReason(error, 'Invalid')) throw error
     }

@@ -59,6 +59,8 @@ export interface Running {
   reportQuota?: (() => void) | undefined
   /** The deletion of the Helm Job during a quarantine. It never rejects. */
   helmJobDeletion?: Promise<void> | undefined
+  /** When a deletion that has failed is repeated, on the steady clock. */
+  helmJobRetryAt?: number | undefined
 }
 
 export interface Syncing {
@@ -175,7 +177,7 @@ export class ClusterRuntime {
 
   get initializer(): Initializer {
     this.checkHeld()
-    return (this.#initializer ??= new Initializer(this.#services, this.id))
+    return (this.#initializer ??= new Initializer(this.#services, this.id, () => this.enqueue(0)))
   }
 
   /** Another manager may take the cluster during a reconciliation, which must then acquire nothing more. */
@@ -249,7 +251,7 @@ export class ClusterRuntime {
     await using scope = new AsyncDisposableStack()
     const plane = scope.use(await startPlane())
     this.checkHeld()
-    const exposure = scope.use(new ExposureMonitor(this.#services))
+    const exposure = scope.use(new ExposureMonitor(this.#services, () => this.enqueue(0)))
     scope.adopt(this.id, dns.close.bind(dns))
     const flags = { isOpen: false, hasLostPods: false, syncing: undefined }
     this.running = { ...applied, ...flags, plane, exposure, scope: scope.move() }

@@ -27,7 +27,7 @@ import type { Activator } from '../traffic/cluster-traffic.ts'
 import type { ClusterRuntime, RuntimeServices } from './cluster-runtime.ts'
 import type { KubeconfigExports } from './kubeconfigs/exports.ts'
 import type { Runtimes } from './runtimes.ts'
-import type { StatusWriter } from './status-writer.ts'
+import type { StatusUpdate, StatusWriter } from './status-writer.ts'
 
 /** The dependencies that all reconciliations share. */
 export interface ReconcileContext extends RuntimeServices {
@@ -102,6 +102,8 @@ export interface Reconciliation extends Subject {
   readonly signal: AbortSignal
   /** Writes the status during an action that may last long. */
   reportProgress(outcome: Outcome): Promise<void>
+  /** Writes fields that must be stored before the action continues, and leaves the rest of the status as it is. */
+  recordFields(fields: NonNullable<StatusUpdate['fields']>): Promise<void>
 }
 
 /** Returns a function that awaits a step, and attributes the next one to the cluster, so that each can earn a strike. */

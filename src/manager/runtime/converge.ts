@@ -4,6 +4,7 @@ import { hasHadData } from '../api/data-history.ts'
 import { InvalidSpecError } from '../api/errors.ts'
 import type { VirtualClusterStatus } from '../api/virtual-cluster.ts'
 import { restoreStopped } from '../backup/stopped-restore.ts'
+import { findEarliestRecheckMs, type Recheck } from '../lifecycle/recheck.ts'
 import type { Blocker } from '../lifecycle/states.ts'
 import type { Outcome } from '../lifecycle/status.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
@@ -19,8 +20,13 @@ import { unload } from './actions/unload.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from './context.ts'
 import { describeStoredState } from '../state/outdated.ts'
 
+/** Has the earliest recheck of all actions. */
+interface Convergence extends Recheck {
+  /** Undefined if there is nothing to report, as when a copy or a drain is complete and the next plan differs. */
+  readonly outcome: Outcome | undefined
+}
+
 /**
- * Returns undefined if there is nothing to report, as when a copy or a drain is complete and the next plan differs.
  * @param settings are present for every plan that starts a control plane or a standby
  * @throws an error after which the reconciliation is retried
  */
@@ -28,13 +34,18 @@ export async function converge(
   context: ReconcileContext,
   current: Reconciliation,
   settings: ResolvedSettings | undefined,
-): Promise<Outcome | undefined> {
+): Promise<Convergence> {
+  current.runtime.checkHeld()
+  const traffic = await routeTraffic(context, current, settings)
   const outcome = await actOrBlock(context, current, settings)
   // In the other states, the cluster writes its Secrets itself, or soon will.
   const isHeldUp =
     outcome?.state === 'Paused' || (outcome?.blocker !== undefined && outcome.blocker.reason !== 'Suspected')
   const renewal = isHeldUp && (await renewExportedTokens(context, current))
-  return renewal ? { ...outcome, conditions: [...(outcome.conditions ?? []), renewal] } : outcome
+  return {
+    outcome: renewal ? { ...outcome, conditions: [...(outcome.conditions ?? []), renewal] } : outcome,
+    recheckMs: findEarliestRecheckMs(traffic, outcome),
+  }
 }
 
 async function actOrBlock(
@@ -43,32 +54,35 @@ async function actOrBlock(
   settings: ResolvedSettings | undefined,
 ): Promise<Outcome | undefined> {
   const { runtime, plan } = current
-  runtime.checkHeld()
-  await routeTraffic(context, current, settings)
   try {
     return await act(context, current, settings)
   } catch (error) {
     // Connections would wait for a start that cannot succeed. A standby responds to them with the cause.
     if (isStoreFull(error) && plan.state === 'Serving' && runtime.hasCurrentData && runtime.running === undefined)
       await openStandby(context, current, settings!)
-    const blocker = toBlocker(error)
-    if (blocker === undefined) throw error
+    const blocked = describeBlock(error)
+    if (blocked === undefined) throw error
     // A conflict with an object on the host leaves a cluster that is being served as it is.
-    const keepsState = plan.state === 'Copying' || (blocker.reason === 'Invalid' && runtime.route().to === 'local')
-    if (!keepsState) {
-      await runtime.stop()
-      runtime.enter('Blocked')
-      await stopTraffic(context, current)
-    }
-    const awaitedVersion = error instanceof InvalidSpecError ? error.awaitedVersion : undefined
-    return { state: runtime.state, blocker, ...(awaitedVersion !== undefined && { fields: { awaitedVersion } }) }
+    const keepsState =
+      plan.state === 'Copying' || (blocked.blocker.reason === 'Invalid' && runtime.route().to === 'local')
+    if (keepsState) return { ...blocked, state: runtime.state }
+    await runtime.stop()
+    runtime.enter('Blocked')
+    const traffic = await stopTraffic(context, current)
+    return { ...blocked, state: runtime.state, recheckMs: findEarliestRecheckMs(blocked, traffic) }
   }
 }
 
 /** Some causes show only during a start or a copy, such as a lack of memory or a Service name that is taken. */
-function toBlocker(error: unknown): Blocker | undefined {
-  if (error instanceof RecoveryRequiredError) return { reason: error.reason, message: error.message }
-  return error instanceof InvalidSpecError ? { reason: 'Invalid', message: error.message } : undefined
+function describeBlock(error: unknown): (Omit<Outcome, 'state'> & { readonly blocker: Blocker }) | undefined {
+  if (error instanceof RecoveryRequiredError)
+    return { blocker: { reason: error.reason, message: error.message }, recheckMs: error.recheckMs }
+  if (!(error instanceof InvalidSpecError)) return undefined
+  const { message, awaitedVersion } = error
+  return {
+    blocker: { reason: 'Invalid', message },
+    ...(awaitedVersion !== undefined && { fields: { awaitedVersion } }),
+  }
 }
 
 async function act(
@@ -84,11 +98,9 @@ async function act(
       return release(context, runtime)
     case 'Deleting':
       return purge(context, current)
-    case 'Copying': {
+    case 'Copying':
       runtime.enter(state)
-      const pending = await ensureFork(context, current)
-      return pending && { state, blocker: pending }
-    }
+      return ensureFork(context, current)
     case 'Blocked':
       // A suspect starts again soon, so it keeps its pod.
       await (blocker?.reason === 'Suspected' ? runtime.stop() : shutDown(context, runtime))
@@ -100,10 +112,11 @@ async function act(
       await shutDown(context, runtime)
       runtime.enter(state)
       // The restored data must be observed, or scheduled backups would not save it.
-      if (await restoreStopped(context, object, runtime.id)) return undefined
+      if (await restoreStopped(context, object, runtime.id, () => current.recordFields({ init: undefined })))
+        return undefined
       return {
         state,
-        terminating: await describeStuckPods(context, runtime),
+        ...(await describeStuckPods(context, runtime)),
         fields: { state: await describePausedState(context, current) },
       }
     case 'Asleep':

@@ -33,7 +33,6 @@ export interface InitializerOptions {
   readonly installChart: InstallChart
   /** Aborted when the manager stops. */
   readonly signal: AbortSignal
-  requeue(object: VirtualCluster, delayMs: number): void
 }
 
 interface Run {
@@ -46,7 +45,6 @@ interface Run {
 
 export const APPLIED: InitProgress = { reason: 'Applied', message: 'spec.init is applied' }
 const FIELD = 'spec.init'
-const REFUSAL_RETRY_MS = 60_000
 const FIRST_RETRY_MS = 2000
 const MAX_RETRY_MS = 300_000
 const MAX_MESSAGE_LENGTH = 1000
@@ -60,19 +58,22 @@ function computeMaxRetryMs({ spec }: VirtualCluster): number {
 export class Initializer {
   readonly #options: InitializerOptions
   readonly #id: StateId
+  readonly #onChange: () => void
   #references: ConfigReferences | undefined
   #run: Run | undefined
   #isStopped = false
 
-  constructor(options: InitializerOptions, id: StateId) {
+  /** @param onChange called when the progress changes, or something that the spec refers to */
+  constructor(options: InitializerOptions, id: StateId, onChange: () => void) {
     this.#options = options
     this.#id = id
+    this.#onChange = onChange
   }
 
   /** Reads what the spec refers to, and reconciles the cluster again when that changes. Returns an error if that is too large. */
   async resolve(object: VirtualCluster, init: InitSpec): Promise<InitContent | Error> {
-    const { requeue, trials } = this.#options
-    const references = (this.#references ??= this.#createReferences(object))
+    const { trials } = this.#options
+    const references = (this.#references ??= this.#createReferences())
     const used = new Set<string>()
     try {
       const content = await resolveContent(init, async (source) => {
@@ -92,16 +93,15 @@ export class Initializer {
     } catch (error) {
       if (!(error instanceof BudgetExceededError || error instanceof InitError)) throw error
       this.#reset()
-      requeue(object, REFUSAL_RETRY_MS)
       return error
     }
   }
 
-  #createReferences(object: VirtualCluster): ConfigReferences {
+  #createReferences(): ConfigReferences {
     return new ConfigReferences(this.#options.referenced, FIELD, () => {
       // A run holds the previous content, which the budget no longer counts, and the reconciliation may fail early.
       this.#run?.stopped.abort()
-      this.#options.requeue(object, 0)
+      this.#onChange()
     })
   }
 
@@ -114,7 +114,7 @@ export class Initializer {
     return this.#run?.progress.reason === 'Initializing'
   }
 
-  /** Starts applying the content in place of any other, unless that has begun. Each change of the progress requeues the cluster. */
+  /** Starts applying the content in place of any other, unless that has begun. */
   ensure(object: VirtualCluster, content: InitContent, connect: () => Connection): InitProgress {
     const fingerprint = fingerprintContent(content)
     const previous = this.#run
@@ -151,12 +151,12 @@ export class Initializer {
     content: InitContent,
     connect: () => Connection,
   ): Promise<void> {
-    const { clock, installChart, requeue, budget, trials } = this.#options
+    const { clock, installChart, budget, trials } = this.#options
     const { signal } = run.stopped
     const report = (reason: InitProgress['reason'], message: string, missingSecret?: string): void => {
       signal.throwIfAborted()
       run.progress = { reason, message: message.slice(0, MAX_MESSAGE_LENGTH), missingSecret }
-      requeue(object, 0)
+      this.#onChange()
     }
     // A failure stays visible during the retries.
     const onWait = (cause: string): void =>

@@ -24,8 +24,8 @@ test('StatusWriter writes the right status however late the informer is, and sen
   let reported = first
   const ownership = { identity: 'default' } as ClusterOwnership
   const statusWriter = new StatusWriter({ host, ownership, virtualClusters: { get: () => reported }, now: () => 0 })
-  const update = (object, change) =>
-    statusWriter.updateStatus(object, { ...statusWriter.getLatest(object).status, ...change })
+  const update = (object, change) => statusWriter.updateStatus('pass', object, { fields: change, isGuarded: true })
+  const updateUsage = (object, fields) => statusWriter.updateStatus('usage', object, { fields })
   const now = () => host.get<VirtualCluster>(resources.virtualclusters, 'a', at)
 
   await update(first, READY)
@@ -33,7 +33,7 @@ test('StatusWriter writes the right status however late the informer is, and sen
   statusWriter.observe(reported)
   // From here on the host is silent.
   await update(reported, BROKEN)
-  await statusWriter.updateUsage(reported, { used: { pods: '1' }, outdatedPods: 2 })
+  await updateUsage(reported, { used: { pods: '1' }, outdatedPods: 2 })
   await update(reported, READY)
   const last = await now()
   const { phase, endpoint, used, outdatedPods, conditions } = last.status!
@@ -47,12 +47,32 @@ test('StatusWriter writes the right status however late the informer is, and sen
   )
 
   await update(first, READY)
-  await statusWriter.updateUsage(first, { used: { pods: '1' }, outdatedPods: 2 })
+  await updateUsage(first, { used: { pods: '1' }, outdatedPods: 2 })
   assert.equal((await now()).metadata.resourceVersion, last.metadata.resourceVersion)
-  await statusWriter.updateUsage(first, { used: { pods: '0' } })
+  await updateUsage(first, { used: { pods: '0' }, outdatedPods: undefined })
   const { outdatedPods: _gone, ...rest } = last.status!
   assert.deepEqual((await now()).status, { ...rest, used: { pods: '0' } })
 
   const evicted = new StatusWriter({ host, ownership, virtualClusters: { get: () => first }, now: () => 0 })
-  await assert.rejects(evicted.updateStatus(first, BROKEN), { reason: 'Conflict' })
+  await assert.rejects(evicted.updateStatus('pass', first, { fields: BROKEN, isGuarded: true }), { reason: 'Conflict' })
+
+  const backedUp = { BackedUp: ['BackedUp', 'True', 'Saved', ''] }
+  const listTypes = async () => (await now()).status.conditions.map(({ type }) => type)
+  await statusWriter.updateStatus('backups', first, { conditions: backedUp })
+  assert.deepEqual(await listTypes(), ['Ready', 'BackedUp'])
+  await statusWriter.updateStatus('backups', first, { conditions: { BackedUp: undefined } })
+  assert.deepEqual(await listTypes(), ['Ready'])
+})
+
+test('StatusWriter sends no change of a field or a condition that has another owner', async () => {
+  const object = { metadata: { name: 'a', namespace: 'default', uid: 'a', resourceVersion: '1' }, status: READY }
+  const host = { patch: () => assert.fail('the patch was sent') }
+  const statusWriter = new StatusWriter({ host, virtualClusters: { get: () => object }, now: () => 0 })
+  for (const [owner, update, message] of [
+    ['usage', { fields: { phase: 'Failed' } }, 'usage does not own status.phase'],
+    ['usage', { fields: { endpoint: undefined } }, 'usage does not own status.endpoint'],
+    ['pass', { fields: { outdatedPods: 1 } }, 'pass does not own status.outdatedPods'],
+    ['backups', { conditions: { Ready: undefined } }, 'backups does not own the condition Ready'],
+  ])
+    await assert.rejects(statusWriter.updateStatus(owner, object, update), { message })
 })

@@ -2,8 +2,8 @@
  * Writes the status and the finalizer of VirtualClusters, and the annotations that name their manager and their state.
  * A status update is one patch with the changed fields, and is skipped if nothing has changed.
  *
- * backup/transfers.ts writes the annotations of transfers and `status.dataVersion` itself, and the Cluster API provider applies the
- * VirtualClusters of its control planes.
+ * api/status-fields.ts lists the owners of the status. backup/transfers.ts writes the annotations of transfers itself, and the
+ * Cluster API provider applies the VirtualClusters of its control planes.
  */
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -11,19 +11,16 @@ import { isReason } from '../../machinery/status.ts'
 import { mergeDiff } from '../../syncer/translate/merge-patch.ts'
 import { revisionOf } from '../../syncer/host/synced-revisions.ts'
 import type { ClusterOwnership } from '../leader-election/ownership.ts'
-import type { BackupStatus } from '../api/backup.ts'
 import { withConditions } from '../api/conditions.ts'
-import type { ForkStatus } from '../api/fork.ts'
 import { trimManagedFields } from '../api/informer.ts'
-import type { QuarantineStatus } from '../api/quarantine.ts'
 import { hasPhase } from '../api/readiness.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
+import { patchStatus, requireOwnCondition, type StatusOwner, type StatusPatch } from '../api/status-fields.ts'
 import {
   FINALIZER,
   MANAGER_ANNOTATION,
   RESTORED_SPEC_ANNOTATION,
   STATE_ANNOTATION,
-  type AppliedClass,
   type Condition,
   type VirtualCluster,
   type VirtualClusterStatus,
@@ -33,11 +30,13 @@ import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
 /** The previous owner of a VirtualCluster renewed its Lease during a takeover. */
 export class OwnershipLostError extends Error {}
 
-/** The status fields that change while a cluster is in use. */
-export type UsageStatus = Pick<
-  VirtualClusterStatus,
-  'used' | 'outdatedPods' | 'heldBackObjects' | 'unsyncedObjects' | 'waitMilliseconds'
->
+/** An undefined value removes the field or the condition, and an absent one leaves it as it is. */
+export interface StatusUpdate {
+  readonly fields?: { readonly [Field in keyof VirtualClusterStatus]?: VirtualClusterStatus[Field] | undefined }
+  readonly conditions?: { readonly [Type in Condition['type']]?: ConditionUpdate | undefined }
+  /** Whether the write fails if the object has changed since the version from which the update was computed. @default false */
+  readonly isGuarded?: boolean
+}
 
 export interface StatusWriterOptions {
   readonly host: Client
@@ -117,67 +116,26 @@ export class StatusWriter {
   }
 
   /**
-   * Replaces the status with one that was computed from {@link getLatest} in this tick.
-   * @throws Conflict, so that a patch that reaches the host after a takeover cannot erase a later stop
+   * Applies an update to the status of {@link getLatest}.
+   * @param object has the generation that the conditions describe
+   * @throws Conflict, see `StatusUpdate.isGuarded`
    */
-  updateStatus(object: VirtualCluster, status: VirtualClusterStatus): Promise<void> {
-    return this.#write(object, status, this.getLatest(object).metadata.resourceVersion)
-  }
-
-  /** Replaces the usage fields. A field that is absent is removed. */
-  async updateUsage(object: VirtualCluster, usage: UsageStatus): Promise<void> {
-    const {
-      used: _used,
-      outdatedPods: _outdated,
-      heldBackObjects: _held,
-      unsyncedObjects: _unsynced,
-      waitMilliseconds: _wait,
-      ...status
-    } = this.getLatest(object).status!
-    try {
-      await this.#write(object, { ...status, ...usage })
-    } catch (error) {
-      // The VirtualCluster was deleted or recreated.
-      if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+  async updateStatus(owner: StatusOwner, object: VirtualCluster, update: StatusUpdate): Promise<void> {
+    const { metadata, status: before } = this.getLatest(object)
+    const status = { ...before, ...update.fields }
+    for (const [type, condition] of Object.entries(update.conditions ?? {})) {
+      requireOwnCondition(owner, type as Condition['type'])
+      const all = status.conditions ?? []
+      const at = { now: this.#options.now(), generation: object.metadata.generation ?? 1 }
+      status.conditions = condition
+        ? withConditions<Condition>(all, [condition], at)
+        : all.filter((one) => one.type !== type)
     }
-  }
-
-  /** Removes parts of `status.quarantine`. @throws Conflict, because a manager that is exiting may have added a strike */
-  async trimQuarantine(object: VirtualCluster, remaining: QuarantineStatus | undefined): Promise<void> {
-    const { metadata, status } = this.getLatest(object)
-    const { quarantine: _quarantine, ...rest } = status!
-    await this.#write(object, { ...rest, ...(remaining && { quarantine: remaining }) }, metadata.resourceVersion)
-  }
-
-  /** Binds a new virtual cluster to a version of its class. */
-  async updateClass(object: VirtualCluster, applied: AppliedClass, update: ConditionUpdate): Promise<void> {
-    const status: VirtualClusterStatus = { phase: 'Pending', ...this.getLatest(object).status }
-    const at = { now: this.#options.now(), generation: object.metadata.generation ?? 1 }
-    const conditions = withConditions<Condition>(status.conditions ?? [], [update], at)
-    await this.#write(object, { ...status, class: applied, conditions })
-  }
-
-  /** Sets `status.backup` and the condition BackedUp. @throws Conflict, because a reconciliation may run at the same time */
-  async updateBackup(object: VirtualCluster, backup?: BackupStatus, update?: ConditionUpdate): Promise<void> {
-    const { metadata, status } = this.getLatest(object)
-    const before = status!.conditions ?? []
-    const at = { now: this.#options.now(), generation: metadata.generation ?? 1 }
-    const conditions =
-      update === undefined
-        ? before.filter(({ type }) => type !== 'BackedUp')
-        : withConditions<Condition>(before, [update], at)
-    await this.#write(object, { ...status!, ...(backup && { backup }), conditions }, metadata.resourceVersion)
-  }
-
-  async raiseRevision(object: VirtualCluster, state: VirtualClusterStatus['state']): Promise<void> {
-    const { status } = this.getLatest(object)
-    if (state !== undefined && state.revision > (status?.state?.revision ?? Infinity))
-      await this.#write(object, { ...status!, state })
-  }
-
-  async updateFork(object: VirtualCluster, fork: ForkStatus, dataVersion?: string): Promise<void> {
-    const { status } = this.getLatest(object)
-    await this.#write(object, { phase: 'Pending', ...status, fork, ...(dataVersion !== undefined && { dataVersion }) })
+    const after = Object.fromEntries(Object.entries(status).filter(([, value]) => value !== undefined))
+    const patch = mergeDiff(before ?? {}, after) as StatusPatch | undefined
+    if (patch === undefined) return
+    const resourceVersion = update.isGuarded === true ? metadata.resourceVersion : undefined
+    this.#remember(await patchStatus(this.#options.host, owner, metadata, patch, { resourceVersion }))
   }
 
   /** Sets fields of the spec. @throws a Conflict if another writer was faster */
@@ -208,21 +166,6 @@ export class StatusWriter {
     const newest = cached?.metadata.uid === uid && revisionOf(cached!) > revisionOf(object) ? cached! : object
     const written = this.#written.get(getUid(object))
     return written !== undefined && revisionOf(written) > revisionOf(newest) ? written : newest
-  }
-
-  async #write(object: VirtualCluster, status: VirtualClusterStatus, resourceVersion?: string): Promise<void> {
-    const change = mergeDiff(this.getLatest(object).status ?? {}, status)
-    if (change === undefined) return
-    const { name, namespace, uid } = object.metadata
-    const body = { metadata: { uid, ...(resourceVersion !== undefined && { resourceVersion }) }, status: change }
-    const where = { namespace: namespace!, subresource: 'status' }
-    const written = await this.#options.host.patch<VirtualCluster>(
-      resources.virtualclusters,
-      name!,
-      { type: 'merge', body },
-      where,
-    )
-    this.#remember(written)
   }
 
   #remember(response: VirtualCluster): VirtualCluster {

@@ -7,11 +7,14 @@ export class RecoveryRequiredError extends Error {
   readonly reason: 'StateOutdated' | 'InsufficientMemory'
   /** The message without the consequence, which does not hold if another engine serves the cluster. */
   readonly problem: string
+  /** When to try again, if nothing announces the end of the problem. */
+  readonly recheckMs: number | undefined
 
-  constructor(reason: RecoveryRequiredError['reason'], problem: string, consequence?: string) {
+  constructor(reason: RecoveryRequiredError['reason'], problem: string, consequence?: string, recheckMs?: number) {
     super(consequence === undefined ? problem : `${problem}. ${consequence}`)
     this.reason = reason
     this.problem = problem
+    this.recheckMs = recheckMs
   }
 }
 

@@ -129,7 +129,6 @@ export async function startReplica(process: Process, name: string): Promise<Repl
     },
     createStandby: (_: string, settings: StandbySettings, wake: () => void) => new FakeStandby(process, settings, wake),
     enqueue: (owner: Owner, ms?: number) => (ms === undefined ? queue.add(owner) : queue.addAfter(owner, ms)),
-    requeue: (object: VirtualCluster, delayMs: number) => queue.addAfter(toOwner(object), delayMs),
     event: ignore,
     countEngineMove: ignore,
     countExit: ignore,

@@ -27,6 +27,7 @@ import type { RestoreTarget } from '../../backup/transfers.ts'
 import { describeTarget } from '../../runtime/actions/copy.ts'
 import type { ControllerContext } from '../context.ts'
 import { hasPhase } from '../../api/readiness.ts'
+import type { StatusUpdate } from '../../runtime/status-writer.ts'
 
 export interface ClassAssignment {
   readonly object: VirtualCluster
@@ -58,11 +59,12 @@ export async function assignDefaultClass(context: ControllerContext, cached: Vir
   return { object: await statusWriter.updateSpec(object, { className }), isDefault: true }
 }
 
-/** Looks up the class. A new virtual cluster is bound to it, and gets the fields that are fixed at creation. */
+/** Looks up the class. A new virtual cluster is bound to it, and gets the fields that are fixed at creation. @param record writes the binding */
 export async function chooseClass(
   context: ControllerContext,
   { object, isDefault }: ClassAssignment,
   state: IdentifiedState,
+  record: (update: StatusUpdate) => Promise<void>,
 ): Promise<ClassChoice> {
   const { className = '' } = object.spec
   if (className === '') return { object }
@@ -72,7 +74,8 @@ export async function chooseClass(
   const { statusWriter } = context
   // The CRD allows changes of the immutable fields only while the status shows a class and no endpoint.
   const { applied, condition } = describeClass(object, wanted)
-  await statusWriter.updateClass(object, applied, condition)
+  const phase = statusWriter.getLatest(object).status?.phase ?? 'Pending'
+  await record({ fields: { phase, class: applied }, conditions: { ClassApplied: condition } })
   context.trials.beginStep(state.id)
   const latest = statusWriter.getLatest(object)
   // After a concurrent change of the spec, the old resource version makes the next write fail with a conflict.

@@ -14,6 +14,7 @@ import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import { kinds } from '../../api/cluster-api-kinds.ts'
 import { CONFIRM_DELETION_ANNOTATION, isDeletionConfirmed, type DeletionBlock } from '../../api/deletion.ts'
+import { patchStatus } from '../../api/status-fields.ts'
 import { CLUSTER_NAME_LABEL, STATE_ANNOTATION, type VirtualCluster } from '../../api/virtual-cluster.ts'
 import { toStateId } from '../../api/ids.ts'
 import { keyOf, type StateRegistry } from '../../state/registry.ts'
@@ -44,13 +45,10 @@ export function createCrdReader(host: Client): Coalesced<KubeObject> {
  * @param object has a deletion timestamp
  */
 export async function reviewDeletion(context: DeletionContext, object: VirtualCluster): Promise<'purge' | 'keep'> {
-  const { name = '', namespace = '', uid } = object.metadata
   const reason = await findReason(context, object)
   const block = reason && { reason, message: explainBlock(reason, object.metadata) }
   if (!equalJson(block, object.status?.deletionBlocked)) {
-    const body = { metadata: { uid }, status: { deletionBlocked: block ?? null } }
-    const query = { namespace, subresource: 'status' }
-    await context.host.patch(resources.virtualclusters, name, { type: 'merge', body }, query)
+    await patchStatus(context.host, 'deletion', object.metadata, { deletionBlocked: block ?? null })
     if (block !== undefined) context.log.warn(`virtual cluster ${keyOf(object)}: ${block.message}`)
   }
   return block === undefined ? 'purge' : 'keep'

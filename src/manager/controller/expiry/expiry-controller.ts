@@ -19,6 +19,7 @@ import { isProtected } from '../deletion/protection.ts'
 import { CLOCK_TOLERANCE_MS, decide, isUpToDate, type ClockReading, type Countdown } from './countdown.ts'
 import type { HostHistory } from './host-history.ts'
 import type { UptimeCounter } from './uptime.ts'
+import { patchStatus } from '../../api/status-fields.ts'
 
 /** The longest delay until the controller detects a jump of the wall clock, or a change in what postpones an expiry. */
 const SCAN_INTERVAL_MS = 10_000
@@ -229,8 +230,6 @@ export class ExpiryController {
   async #writeStatus({ metadata, status }: VirtualCluster, wanted: ExpiryStatus | undefined): Promise<void> {
     if (equalJson(status?.expiry, wanted)) return
     const expiry = wanted === undefined ? null : { keepUntil: null, suspended: null, ...wanted }
-    const body = { metadata: { uid: metadata.uid }, status: { expiry } }
-    const query = { namespace: metadata.namespace!, subresource: 'status', signal: this.#stopping.signal }
-    await this.#options.host.patch(resources.virtualclusters, metadata.name!, { type: 'merge', body }, query)
+    await patchStatus(this.#options.host, 'expiry', metadata, { expiry }, { signal: this.#stopping.signal })
   }
 }

@@ -32,7 +32,7 @@ export function describeTarget(context: ReconcileContext, object: VirtualCluster
  * @throws RecoveryRequiredError
  */
 export async function requireRoomForCopy(
-  { copies, store, statusWriter, requeue }: ReconcileContext,
+  { copies, store, statusWriter }: ReconcileContext,
   { object, state: { id, state }, plan }: Reconciliation,
   backup: RestoreSource | undefined,
 ): Promise<void> {
@@ -46,10 +46,10 @@ export async function requireRoomForCopy(
   const copy = { usage, replaced: isNewCopy ? NO_USAGE : stored, hasHeadroom: backup?.copy === false }
   const shortage = copies.reserveStart({ id, spec: object.spec }, copy)
   if (shortage === undefined) return
-  requeue(object, RETRY_MS)
   throw new RecoveryRequiredError(
     'InsufficientMemory',
     shortage,
     'The data is kept, and the virtual cluster starts as soon as it fits',
+    RETRY_MS,
   )
 }

@@ -5,6 +5,7 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import { identityOf } from '../../../syncer/identity.ts'
 import { isQuarantined } from '../../api/quarantine.ts'
+import { findEarliestRecheckMs, type Recheck } from '../../lifecycle/recheck.ts'
 import type { Outcome } from '../../lifecycle/status.ts'
 import { RecoveryRequiredError } from '../../state/recovery.ts'
 import type { ClusterRuntime } from '../cluster-runtime.ts'
@@ -44,24 +45,28 @@ export async function drain(
     return undefined
   }
   // Most pods stop within seconds, so the checks start fast and slow down.
-  runtime.enqueue(Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (now - Date.parse(since)) / 10)))
-  if (mayServe && runtime.hasCurrentData && runtime.plane === undefined)
-    await serveWithoutSync(context, current, settings!)
+  const poll = { recheckMs: Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (now - Date.parse(since)) / 10)) }
+  const mustStart = mayServe && runtime.hasCurrentData && runtime.plane === undefined
+  const started = mustStart ? await serveWithoutSync(context, current, settings!) : undefined
   const names = listNames(pods.map((pod) => identityOf(pod) ?? pod.metadata))
-  return { state: 'Draining', terminating: `waiting for pods to terminate: ${names}` }
+  return {
+    state: 'Draining',
+    terminating: `waiting for pods to terminate: ${names}`,
+    recheckMs: findEarliestRecheckMs(poll, started),
+  }
 }
 
 /** Names the host pods that a stopped cluster has left, and looks again for as long as there are any. */
 export async function describeStuckPods(
   { syncer }: ReconcileContext,
   runtime: ClusterRuntime,
-): Promise<string | undefined> {
+): Promise<Pick<Outcome, 'terminating' | 'recheckMs'>> {
   const pods = runtime.hasStuckPods ? await syncer.withdraw(runtime.id) : []
   runtime.hasStuckPods = pods.length > 0
-  if (pods.length === 0) return undefined
-  runtime.enqueue(MAX_POLL_MS)
+  if (pods.length === 0) return {}
   const names = listNames(pods.map(({ metadata }) => metadata))
-  return `host pods are still terminating after their grace period; check their nodes and finalizers: ${names}`
+  const terminating = `host pods are still terminating after their grace period; check their nodes and finalizers: ${names}`
+  return { terminating, recheckMs: MAX_POLL_MS }
 }
 
 /** A drain can take ten minutes, for which neither a quarantine nor a revocation may wait. */
@@ -77,20 +82,22 @@ async function serveWithoutSync(
   context: ReconcileContext,
   current: Reconciliation,
   settings: ResolvedSettings,
-): Promise<void> {
+): Promise<Recheck> {
   const { runtime } = current
   const proxy = await openPort(context, current)
   const addresses = await exposeApiServer(context, current)
   try {
-    const { running } = await ensureControlPlane(context, current, { settings, addresses, proxy })
-    if (running === undefined) return
+    const { running, recheckMs } = await ensureControlPlane(context, current, { settings, addresses, proxy })
+    if (running === undefined) return { recheckMs }
     running.hasLostPods = true
     runtime.quietSince = context.clock.steady()
     await publishEndpoint(context, current, addresses, running.plane).written
     runtime.open(running)
+    return { recheckMs }
   } catch (error) {
     // The drain needs no memory, and a later start reports the shortage.
     if (!(error instanceof RecoveryRequiredError)) throw error
+    return {}
   }
 }
 

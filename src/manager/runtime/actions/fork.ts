@@ -25,6 +25,7 @@ import { describeTarget } from './copy.ts'
 import { resolveRules } from '../settings/resolve.ts'
 import { isQuarantined } from '../../api/quarantine.ts'
 import type { Blocker } from '../../lifecycle/states.ts'
+import type { Outcome, StatusFields } from '../../lifecycle/status.ts'
 
 const MIN_POLL_MS = 200
 const MAX_POLL_MS = 60_000
@@ -40,16 +41,31 @@ export function isForkPending(context: ReconcileContext, subject: Subject): bool
 }
 
 /** Returns what the fork waits for, if anything. @throws InvalidSpecError */
-export async function ensureFork(context: ReconcileContext, subject: Subject): Promise<Blocker | undefined> {
-  const { object, state, wantedClass } = subject
+export async function ensureFork(context: ReconcileContext, current: Reconciliation): Promise<Outcome | undefined> {
+  const blocker = await advanceFork(context, current).catch((error: unknown): Blocker => {
+    // The source may appear, and room may become free.
+    if (!(error instanceof SourceMissingError || error instanceof NoRoomError)) throw error
+    return { reason: 'Invalid', message: error.message }
+  })
+  if (blocker === undefined) return undefined
+  const recheckMs = blocker.reason === 'SourceUnconfirmed' ? undefined : computePollMs(context, current.object)
+  return { state: 'Copying', blocker, recheckMs }
+}
+
+async function advanceFork(context: ReconcileContext, current: Reconciliation): Promise<Blocker | undefined> {
+  const { object, state, wantedClass } = current
   const { from, className } = object.spec
-  if (!needsCopy(context, object, state)) return collectSnapshots(context, object, state.id)
+  if (!needsCopy(context, object, state)) return collectSnapshots(context, current)
   if (wantedClass !== undefined && 'reason' in wantedClass)
     throw new InvalidSpecError(`spec.className: ${wantedClass.message}`)
   if (from !== undefined)
-    return copySource(context, { ...object, spec: getEffectiveSpec(object, wantedClass?.defaults) }, state.id, from)
-  const suggested = getSuggestedSource(subject)
-  if (suggested === undefined) return collectSnapshots(context, object, state.id)
+    return copySource(
+      context,
+      { ...current, object: { ...object, spec: getEffectiveSpec(object, wantedClass?.defaults) } },
+      from,
+    )
+  const suggested = getSuggestedSource(current)
+  if (suggested === undefined) return collectSnapshots(context, current)
   const message = `the class "${className!}" forks a virtual cluster, which needs the permissions for a backup of it. To confirm that you have them, set spec.from to ${JSON.stringify(suggested)}`
   return { reason: 'SourceUnconfirmed', message }
 }
@@ -59,12 +75,15 @@ export async function cloneVolumes(
   context: ReconcileContext,
   { object, state }: Reconciliation,
   plane: ControlPlane,
-): Promise<void> {
+): Promise<Pick<Outcome, 'fields' | 'recheckMs'>> {
   const volumes = listVolumes(context, object)
-  if (!volumes.some(({ phase }) => phase === 'Cloning')) return
+  if (!volumes.some(({ phase }) => phase === 'Cloning')) return {}
   const updated = await createCloner(context, object, state.id).provideSnapshots(volumes, plane.client)
-  await recordVolumes(context, object, updated)
-  if (updated.some(({ phase }) => phase === 'Cloning')) poll(context, object)
+  const isPending = updated.some(({ phase }) => phase === 'Cloning')
+  return {
+    fields: withVolumes(context, object, updated),
+    recheckMs: isPending ? computePollMs(context, object) : undefined,
+  }
 }
 
 /** Deletes the snapshots that an unfinished fork has on the host. */
@@ -86,25 +105,23 @@ function needsCopy({ states, transfers }: ReconcileContext, object: VirtualClust
   return !hasState && !transfers.isRestoreRequested(object) && !transfers.hasUpload(id)
 }
 
-/** @param object has the effective spec */
+/** @param current its object has the effective spec */
 async function copySource(
   context: ReconcileContext,
-  object: VirtualCluster,
-  id: StateId,
+  current: Reconciliation,
   from: ForkSource,
 ): Promise<Blocker | undefined> {
   const { host, store, states, transfers, statusWriter } = context
+  const { object } = current
+  const { id } = current.state
   // The status is written after the copy, so only the record is missing.
   if (statusWriter.getLatest(object).status?.fork !== undefined && states.identify(object).state === 'kept')
     return states.record(object, id).then(() => undefined)
-  const source = await findSource(context, object, from).catch((error: unknown) => {
-    if (error instanceof SourceMissingError) poll(context, object)
-    throw error
+  const source = await findSource(context, object, from)
+  const wait = (cause: string): Blocker => ({
+    reason: 'WaitingForSource',
+    message: `the source ${keyOf(source.object)} ${cause}`,
   })
-  const wait = (cause: string): Blocker => {
-    poll(context, object)
-    return { reason: 'WaitingForSource', message: `the source ${keyOf(source.object)} ${cause}` }
-  }
   if (source.id === undefined) return wait('has not run under this manager yet')
   // The copy would bring the objects that have ended a manager back into its process.
   if (isQuarantined(source.object)) return wait('is quarantined; see its condition Quarantined')
@@ -134,7 +151,8 @@ async function copySource(
     claims: claims.length,
     ...(clones && { volumes: await createCloner(context, object, id).takeSnapshots(claims, rules) }),
   }
-  await statusWriter.updateFork(object, fork, dataVersion)
+  const phase = statusWriter.getLatest(object).status?.phase ?? 'Pending'
+  await current.recordFields({ phase, fork, ...(dataVersion !== undefined && { dataVersion }) })
   await states.record(object, id)
   context.event(object, 'Normal', 'Forked', `the objects of ${keyOf(source.object)} were copied`)
   return undefined
@@ -162,37 +180,35 @@ async function copyKeyspace(
     return true
   } catch (error) {
     copies.release(id)
-    if (error instanceof NoRoomError) poll(context, object)
-    throw error instanceof CopyRejectedError ? new InvalidSpecError(`spec.from: ${error.message}`) : error
+    if (!(error instanceof CopyRejectedError)) throw error
+    throw new (error instanceof NoRoomError ? NoRoomError : InvalidSpecError)(`spec.from: ${error.message}`)
   }
 }
 
 /** Returns undefined once all snapshots of the source are taken. */
-async function collectSnapshots(
-  context: ReconcileContext,
-  object: VirtualCluster,
-  id: StateId,
-): Promise<Blocker | undefined> {
+async function collectSnapshots(context: ReconcileContext, current: Reconciliation): Promise<Blocker | undefined> {
+  const { object, state } = current
   const volumes = listVolumes(context, object)
   if (!volumes.some(({ phase }) => phase === 'Snapshotting')) return undefined
-  const updated = await createCloner(context, object, id).collectSnapshots(volumes, context.now())
-  await recordVolumes(context, object, updated)
+  const updated = await createCloner(context, object, state.id).collectSnapshots(volumes, context.now())
+  await current.recordFields(withVolumes(context, object, updated))
   const pending = updated.find(({ phase }) => phase === 'Snapshotting')
   if (pending === undefined) return undefined
-  poll(context, object)
   const message = `the snapshot of the claim ${pending.namespace}/${pending.name} is not ready yet`
   return { reason: 'Snapshotting', message }
 }
 
-function recordVolumes({ statusWriter }: ReconcileContext, object: VirtualCluster, volumes: readonly ForkedVolume[]) {
-  return statusWriter.updateFork(object, { ...statusWriter.getLatest(object).status!.fork!, volumes })
-}
+const withVolumes = (
+  { statusWriter }: ReconcileContext,
+  object: VirtualCluster,
+  volumes: readonly ForkedVolume[],
+): StatusFields => ({ fork: { ...statusWriter.getLatest(object).status!.fork!, volumes } })
 
 /** The delay grows with the time since the creation or the latest start. */
-function poll({ requeue, now, statusWriter }: ReconcileContext, object: VirtualCluster): void {
+function computePollMs({ now, statusWriter }: ReconcileContext, object: VirtualCluster): number {
   const ready = statusWriter.getLatest(object).status?.conditions?.find(({ type }) => type === 'Ready')
   const since = Date.parse(ready?.lastTransitionTime ?? object.metadata.creationTimestamp!)
-  requeue(object, Math.min(Math.max(MIN_POLL_MS, (now() - since) / 4), MAX_POLL_MS))
+  return Math.min(Math.max(MIN_POLL_MS, (now() - since) / 4), MAX_POLL_MS)
 }
 
 const getPlacement = ({ spec, metadata }: VirtualCluster, uid: StateId): Placement =>

@@ -5,6 +5,7 @@ import { describeImportHold, isImporting } from '../../api/import.ts'
 import type { ConditionUpdate, Reason } from '../../api/reasons.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
+import type { ActionResult } from '../../lifecycle/status.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import {
   buildSecret,
@@ -20,6 +21,7 @@ type Problem = readonly [reason: Reason<'KubeconfigsWritten'>, cause: string]
 
 /** Nothing watches a foreign Secret or a missing namespace. */
 const RETRY_MS = 15_000
+const NOTHING: ActionResult = { conditions: [] }
 
 export const findCondition = ({ status }: VirtualCluster) =>
   status?.conditions?.find(({ type }) => type === 'KubeconfigsWritten')
@@ -33,17 +35,17 @@ export async function exportKubeconfigs(
   { object, owner }: Reconciliation,
   plane: Pick<ControlPlane, 'kubeconfig'>,
   { endpoint, internal, proxy, written }: Publication,
-): Promise<ConditionUpdate | undefined> {
+): Promise<ActionResult> {
   const { kubeconfigs } = context
-  if (!kubeconfigs.isWatching && !mayHaveSecrets(object)) return undefined
+  if (!kubeconfigs.isWatching && !mayHaveSecrets(object)) return NOTHING
   const entries = resolveKubeconfigSecrets(object.spec.kubeconfigSecrets, owner)
   const rules = resolveRules(context, object.spec)
   const isAllowed = (entry: Owner): boolean => isNamespaceAllowed(entry, owner, rules)
   await kubeconfigs.retain(owner, entries.filter(isAllowed))
-  if (entries.length === 0) return undefined
+  if (entries.length === 0) return NOTHING
   // A GitOps tool that found its Secret would fill the cluster before the import does.
   if (isImporting(object))
-    return ['KubeconfigsWritten', 'False', 'Importing', describeImportHold('spec.kubeconfigSecrets')]
+    return { conditions: [['KubeconfigsWritten', 'False', 'Importing', describeImportHold('spec.kubeconfigSecrets')]] }
   // No entry may take the name of the cluster's own Secret. The status step reports a failure of that write.
   if (
     await written.then(
@@ -51,7 +53,7 @@ export async function exportKubeconfigs(
       () => true,
     )
   )
-    return undefined
+    return NOTHING
 
   const source = { kubeconfig: plane.kubeconfig, endpoint, internal, proxy, now: context.now() }
   const problems: Problem[] = []
@@ -70,15 +72,14 @@ export async function exportKubeconfigs(
         `spec.kubeconfigSecrets[${index}]: Secret ${entry.namespace}/${entry.name}: ${problem[1]}`,
       ])
   }
-  if (problems.length === 0)
-    return [
-      'KubeconfigsWritten',
-      'True',
-      'Written',
-      `up to date: ${entries.map(({ namespace, name }) => `${namespace}/${name}`).join(', ')}`,
-    ]
-  if (problems.some(([reason]) => reason !== 'NamespaceNotAllowed')) context.requeue(object, RETRY_MS)
-  return reportProblem(context, object, problems[0]![0], problems.map(([, cause]) => cause).join('. '))
+  if (problems.length === 0) {
+    const message = `up to date: ${entries.map(({ namespace, name }) => `${namespace}/${name}`).join(', ')}`
+    return { conditions: [['KubeconfigsWritten', 'True', 'Written', message]] }
+  }
+  return {
+    conditions: [reportProblem(context, object, problems[0]![0], problems.map(([, cause]) => cause).join('. '))],
+    recheckMs: problems.some(([reason]) => reason !== 'NamespaceNotAllowed') ? RETRY_MS : undefined,
+  }
 }
 
 /** Returns the condition, and records an event if its message is new. */

@@ -2,6 +2,7 @@
 import type { RestoreSource } from '../../../cluster/backup/restore.ts'
 import { BACKUP_ENDPOINT_ANNOTATION, LOST_STATE_ANNOTATION, TRANSFER_ANNOTATION } from '../../api/virtual-cluster.ts'
 import type { PendingRestore } from '../../backup/pending-restores.ts'
+import { findEarliestRecheckMs } from '../../lifecycle/recheck.ts'
 import type { Outcome } from '../../lifecycle/status.ts'
 import {
   attributeSteps,
@@ -35,7 +36,10 @@ export async function serve(
   // Each pair of a commit and a write to the host overlaps, which shortens the creation of a cluster.
   const [proxy, addresses] = await step(settle(openPort(context, current, backup), exposeApiServer(context, current)))
   const placed = await step(ensureControlPlane(context, current, { settings, addresses, proxy, backup }))
-  if (placed.running === undefined) return { state: 'Starting', blocker: placed.blocker, conditions: placed.conditions }
+  if (placed.running === undefined) {
+    const { blocker, conditions, recheckMs } = placed
+    return { state: 'Starting', blocker, conditions, recheckMs }
+  }
   const { running } = placed
   const { plane } = running
   const publication = publishEndpoint(context, current, addresses, plane)
@@ -45,20 +49,22 @@ export async function serve(
 
   const init = await step(ensureInit(context, current, settings, { ...addresses, ...publication }, plane))
   const exported = await step(exportKubeconfigs(context, current, plane, publication))
-  const [{ fields, conditions }] = await step(
+  const [serving] = await step(
     settle(
       describeServing(context, current, settings, addresses, running, publication),
       recordState(context, current, plane.kept),
     ),
   )
-  await step(cloneVolumes(context, current, plane))
+  const cloned = await step(cloneVolumes(context, current, plane))
   checkTokenSubjects(context, current, settings, plane, init.conditions)
   reportUnknownAuditFields(context, current, settings)
   watchIdleness(context, current, settings, init.conditions)
+  const results = [serving, init, exported, placed]
   return {
     state: 'Serving',
-    fields: { ...fields, init: init.status },
-    conditions: [...conditions, ...init.conditions, exported, ...placed.conditions].filter((one) => one !== undefined),
+    fields: { ...serving.fields, ...cloned.fields, init: init.status },
+    conditions: results.flatMap(({ conditions }) => conditions),
+    recheckMs: findEarliestRecheckMs(...results, cloned),
   }
 }
 

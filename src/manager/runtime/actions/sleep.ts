@@ -4,6 +4,7 @@ import { toDialAddress } from '../../../cluster/listener.ts'
 import { isRenewalDue, withNames } from '../../../cluster/pki/identity.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import type { Plan } from '../../lifecycle/plan.ts'
+import { findEarliestRecheckMs } from '../../lifecycle/recheck.ts'
 import type { Outcome } from '../../lifecycle/status.ts'
 import type { Standby } from '../../ports/standby.ts'
 import { getKeyspaceId } from '../../state/keyspaces.ts'
@@ -41,15 +42,16 @@ export async function keepAsleep(
   const publication = publishEndpoint(context, current, addresses, standby)
   await publication.written
   const exported = await exportKubeconfigs(context, current, standby, publication)
-  runtime.enqueue(RENEWAL_CHECK_MS)
+  const stuck = await describeStuckPods(context, runtime)
   return {
     state: 'Asleep',
-    terminating: await describeStuckPods(context, runtime),
+    terminating: stuck.terminating,
     fields: {
       endpoint: publication.endpoint,
       state: await describeStoredState(context.store, current.object, runtime.id),
     },
-    conditions: exported ? [exported] : [],
+    conditions: exported.conditions,
+    recheckMs: findEarliestRecheckMs({ recheckMs: RENEWAL_CHECK_MS }, stuck, exported),
   }
 }
 

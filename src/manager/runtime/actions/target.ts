@@ -5,6 +5,7 @@ import { allowsMove, describeServer, isDecisionPending, RETRY_VERSION_ANNOTATION
 import { isQuarantined } from '../../api/quarantine.ts'
 import type { ConditionUpdate } from '../../api/reasons.ts'
 import type { Blocker } from '../../lifecycle/states.ts'
+import type { ActionResult } from '../../lifecycle/status.ts'
 import {
   chooseTarget,
   findRollback,
@@ -19,10 +20,11 @@ import type { Running } from '../cluster-runtime.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
 import { buildSpec, runControlPlane, stopForStart, type StartInputs } from './control-plane.ts'
 
-export type Placed = { readonly conditions: readonly ConditionUpdate[] } & (
-  | { readonly running: Running; readonly blocker?: undefined }
-  | { readonly running: undefined; readonly blocker: Blocker }
-)
+export type Placed = ActionResult &
+  (
+    | { readonly running: Running; readonly blocker?: undefined }
+    | { readonly running: undefined; readonly blocker: Blocker }
+  )
 
 type Cause = Omit<Failure, 'target' | 'at'>
 
@@ -52,10 +54,12 @@ export async function ensureControlPlane(
     const { running } = runtime
     const target = running && { engine: running.engine, server: running.server, pod: running.plane.pod }
     const choice = chooseTarget(wanted, target, [...runtime.target.failures, ...failures])
-    const finish = (): { readonly conditions: ConditionUpdate[] } => {
+    const finish = (): ActionResult => {
       runtime.target.rememberFailures(choice.answered)
-      if (choice.recheckMs !== undefined) runtime.enqueue(choice.recheckMs)
-      return { conditions: [...(podCondition ? [podCondition] : []), ...(choice.conditions ?? [])] }
+      return {
+        conditions: [...(podCondition ? [podCondition] : []), ...(choice.conditions ?? [])],
+        recheckMs: choice.recheckMs,
+      }
     }
     if (choice.action === 'fail') throw lastError
     if (choice.action === 'wait') return { running: undefined, blocker: choice.blocker, ...finish() }

@@ -3,6 +3,7 @@ import { messageOf } from '../../../controllers/errors.ts'
 import type { IsolationPolicy } from '../../../syncer/policy/isolation.ts'
 import { isSyncStopped } from '../../api/quarantine.ts'
 import type { Plan } from '../../lifecycle/plan.ts'
+import type { Recheck } from '../../lifecycle/recheck.ts'
 import { chooseTrafficMode } from '../../lifecycle/traffic.ts'
 import { ClusterTraffic } from '../../traffic/cluster-traffic.ts'
 import { allowActivator } from '../../traffic/policies.ts'
@@ -18,10 +19,10 @@ export async function routeTraffic(
   context: ReconcileContext,
   current: Reconciliation,
   settings: ResolvedSettings | undefined,
-): Promise<void> {
+): Promise<Recheck> {
   const { object, owner, runtime, plan } = current
   // The slices are the next holder's.
-  if (plan.state === 'Foreign' || plan.state === 'Leaving') return
+  if (plan.state === 'Foreign' || plan.state === 'Leaving') return {}
   const mode = chooseTrafficMode(plan)
   const sleep = settings?.spec.sleep
   if (mode === undefined || sleep?.wakeOnTraffic !== true || isSyncStopped(object.status?.quarantine))
@@ -29,7 +30,7 @@ export async function routeTraffic(
   const { isolation, rules, withdrawnRules } = settings!
   const traffic = (runtime.traffic ??= new ClusterTraffic(context.activator, runtime))
   traffic.configure({ mode, ignoredUserAgents: sleep.ignoreUserAgents ?? [], isolation: isolation.networkPolicy })
-  await attempt(context, current, async () => {
+  return attempt(context, current, async () => {
     // After a restart, nothing else watches the Ingresses and routes that only this cluster's rules allow.
     await context.syncer.watchFor({ uid: runtime.id, ...owner, rules, withdrawnRules })
     return traffic.update()
@@ -37,17 +38,17 @@ export async function routeTraffic(
 }
 
 /** Puts the activator beside the pods of a serving cluster, or takes it away. */
-export async function sampleTraffic(context: ReconcileContext, subject: Subject, plan: Plan): Promise<void> {
+export async function sampleTraffic(context: ReconcileContext, subject: Subject, plan: Plan): Promise<Recheck> {
   const { traffic } = subject.runtime
-  if (traffic?.setSampling(plan.samplesTraffic === true)) await attempt(context, subject, () => traffic.update())
+  return traffic?.setSampling(plan.samplesTraffic === true) ? attempt(context, subject, () => traffic.update()) : {}
 }
 
 /** Ends the held connections and deletes the slices. The cluster keeps its port numbers. */
-export async function stopTraffic(context: ReconcileContext, subject: Subject): Promise<void> {
+export function stopTraffic(context: ReconcileContext, subject: Subject): Promise<Recheck> {
   const { slices } = context.activator
   const { runtime } = subject
   runtime.closeTraffic()
-  await attempt(context, subject, async () => {
+  return attempt(context, subject, async () => {
     for (const slice of slices.list(runtime.key)) await slices.delete(slice)
     return []
   })
@@ -74,20 +75,22 @@ async function attempt(
   context: ReconcileContext,
   { object, runtime }: Subject,
   update: () => Promise<string[]>,
-): Promise<void> {
+): Promise<Recheck> {
   const { traffic } = runtime
+  let recheckMs: number | undefined
   const warnings = await update().catch((error: unknown) => {
     if (runtime.isClosed) return []
     context.activator.metrics.countFailedUpdate()
     context.log.warn(`cannot update the activator of virtual cluster ${runtime.key}`, { error: messageOf(error) })
-    runtime.enqueue(RETRY_DELAY_MS)
+    recheckMs = RETRY_DELAY_MS
     return [...(traffic?.reported ?? []), `spec.sleep.wakeOnTraffic is not applied yet: ${messageOf(error)}`]
   })
-  if (traffic === undefined) return
+  if (traffic === undefined) return { recheckMs }
   const unique = [...new Set(warnings)]
   const more = unique.length > MAX_WARNINGS ? [`further Services are not covered by spec.sleep.wakeOnTraffic`] : []
   const current = new Set([...unique.slice(0, MAX_WARNINGS), ...more])
   for (const message of current.difference(traffic.reported))
     context.event(object, 'Warning', 'ServiceNotCovered', message)
   traffic.reported = current
+  return { recheckMs }
 }

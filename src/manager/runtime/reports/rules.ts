@@ -6,8 +6,8 @@ import { ENFORCE_LABEL, weakensPodSecurity } from '../../../syncer/policy/namesp
 import { listNamedObjects } from '../../../syncer/resources/named-objects.ts'
 import type { RuleProblem } from '../../../syncer/policy/tenant-rules.ts'
 import { findWithdrawnRules, type WithdrawnRules } from '../../../syncer/policy/withdrawn-rules.ts'
-import type { ConditionUpdate } from '../../api/reasons.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
+import type { ActionResult } from '../../lifecycle/status.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 
 /** No watch reports a granted permission, so rules that wait for the host are checked again after this long. */
@@ -27,17 +27,20 @@ export async function describeRules(
   { object, owner, state, runtime }: Reconciliation,
   rules: HostRules,
   isolation: IsolationPolicy,
-): Promise<ConditionUpdate[]> {
+): Promise<ActionResult> {
   const own = object.spec.rules
-  const applied = (message: string): ConditionUpdate[] => (own ? [['RulesApplied', 'True', 'Applied', message]] : [])
+  const applied = (message: string): ActionResult => ({
+    conditions: own ? [['RulesApplied', 'True', 'Applied', message]] : [],
+  })
   if (object.spec.nodes === 'own')
     return applied('no rule has an effect, because spec.nodes: own syncs nothing to the host')
   const problems = findConflicts(object, rules, isolation)
+  let recheckMs: number | undefined
   if (own !== undefined) {
     // The manager's rules include defaults, such as all snapshot classes, that many hosts do not serve.
     const found = await context.syncer.findRuleProblems({ uid: state.id, ...owner, rules })
     const unavailable = found.filter(({ rule }) => Object.hasOwn(own, rule))
-    if (unavailable.length > 0) context.requeue(object, RECHECK_MS)
+    if (unavailable.length > 0) recheckMs = RECHECK_MS
     problems.push(...unavailable)
   }
   const named = listNamedObjects(rules, owner, object.spec.placement === 'single' ? owner.namespace : undefined)
@@ -47,7 +50,7 @@ export async function describeRules(
     const lines = new Set(problems.map(({ rule, message }) => `rule ${rule}: ${message}`))
     const more = lines.size - MAX_LISTED_PROBLEMS
     const listed = [...lines.values().take(MAX_LISTED_PROBLEMS), ...(more > 0 ? [`${more} more`] : [])]
-    return [['RulesApplied', 'False', 'Incomplete', listed.join('; ')]]
+    return { conditions: [['RulesApplied', 'False', 'Incomplete', listed.join('; ')]], recheckMs }
   }
   return applied('the rules in status.rules are in effect')
 }

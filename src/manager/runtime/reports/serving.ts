@@ -6,7 +6,7 @@ import { isSyncStopped } from '../../api/quarantine.ts'
 import type { ConditionUpdate } from '../../api/reasons.ts'
 import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
 import { computeNextSleep } from '../../lifecycle/sleep-timing.ts'
-import type { StatusFields } from '../../lifecycle/status.ts'
+import type { ActionResult, StatusFields } from '../../lifecycle/status.ts'
 import { describeSync } from '../../quarantine/condition.ts'
 import type { ApiAddresses, Publication } from '../actions/expose.ts'
 import type { Running } from '../cluster-runtime.ts'
@@ -29,7 +29,7 @@ export async function describeServing(
   { exposure }: ApiAddresses,
   running: Running,
   { endpoint, internal, written }: Publication,
-): Promise<{ readonly fields: StatusFields; readonly conditions: readonly ConditionUpdate[] }> {
+): Promise<ActionResult & { readonly fields: StatusFields }> {
   const { plane } = running
   const secret = await written
   const object = { ...context.statusWriter.getLatest(current.object), spec: current.object.spec }
@@ -52,6 +52,7 @@ export async function describeServing(
     if (plane.isDormant !== true) running.reportQuota()
   }
 
+  const appliedRules = await describeRules(context, current, rules, isolation)
   const observed = { revision: await plane.revision(), ...(context.volatile && { volatile: true }) }
   // Following every revision would cost a write in each reconciliation.
   const isKnown =
@@ -63,6 +64,7 @@ export async function describeServing(
   const engine = describeEngine(current, running)
   const caveat = isSyncStopped(status?.quarantine) ? ', but no pod starts until the quarantine is lifted' : ''
   return {
+    recheckMs: appliedRules.recheckMs,
     fields: {
       store,
       ...(!hasOwnNodes && { isolation }),
@@ -88,7 +90,7 @@ export async function describeServing(
       ...(engine === undefined ? [] : [engine.condition]),
       ...observePodRanges(context, current, isolation),
       ...observeSharedServices(context, current, rules),
-      ...(await describeRules(context, current, rules, isolation)),
+      ...appliedRules.conditions,
       ...describeDns(context, object, dns),
       ...running.exposure.observe(object, exposure, plane),
       ...(secret.copiesEnd === undefined ? [] : [describeRenewal(secret.name, secret.copiesEnd)]),
