@@ -174,7 +174,7 @@ export async function startManager(parts: ManagerParts): Promise<void> {
   const changes = informer.onEvent((event) => {
     statusWriter.observe(event.object)
     backups.observe(event)
-    parts.transfers.observe(event)
+    parts.transfers.awaiting.observe(event)
     if (isReplaying) return
     const stateId = parts.runtimes.findByUid(getUid(event.object))?.id
     const writer = { stateId, identity: parts.leadership.namespace, replica: coordinator.name }

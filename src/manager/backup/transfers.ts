@@ -1,21 +1,18 @@
 /** Handles backup and restore requests. A client annotates the VirtualCluster, and the manager answers with its endpoint. */
-import { createReadStream, createWriteStream } from 'node:fs'
+import { createWriteStream } from 'node:fs'
 import { rm, stat } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { randomUUID } from 'node:crypto'
 import { ignoreNotFound } from '../../client/errors.ts'
-import type { InformerEvent } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { BackupMetadata } from '../../cluster/backup/create.ts'
-import { corruptBackupError, identifyBackup, type BackupHeader, type Origin } from '../../cluster/backup/format.ts'
+import { corruptBackupError, identifyBackup, type Origin } from '../../cluster/backup/format.ts'
 import type { Usage } from '../../store/usage.ts'
 import type { ControlPlane } from '../engines/engine.ts'
 import type { StoredStates } from '../engines/stored-states.ts'
-import { hasHadData, isRestoreTarget } from '../api/data-history.ts'
-import { readIncident } from '../api/lifecycle.ts'
 import { InvalidSpecError } from '../api/errors.ts'
-import { getDataVersion, resolveServer, validateRestore } from '../api/kubernetes.ts'
+import { resolveServer, validateRestore } from '../api/kubernetes.ts'
 import type { RestoreMarkers } from '../replicas/restore-markers.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { IdentifiedState } from '../state/identify.ts'
@@ -30,13 +27,13 @@ import {
 import { authorizeTransfer, ensureTransferSecret, readKubeconfigHash } from './authorization.ts'
 import { NoRoomError, type CopyAdmission, type CopyTarget } from './copy-admission.ts'
 import { checkSpaceWhileWriting } from './free-space.ts'
+import { buildHeader, readHeader } from './header.ts'
+import { AwaitingClusters, parseRequest } from './requests.ts'
 import { chooseRestoreKind, PendingRestores, type PendingRestore, type RestoreKind } from './pending-restores.ts'
 import { describeRefusal, findRestoreWeakenings, isRollback, resolveConfinement } from './saved-settings.ts'
 import { SurroundingsReader, type Surroundings, type SurroundingsOptions } from './surroundings.ts'
 import type { SharedUploads } from './shared-uploads.ts'
 import { Semaphore } from '../../machinery/semaphore.ts'
-import { recordOwnFields } from '../api/effective-spec.ts'
-import { revertUnappliedEdits } from '../api/spec-in-force.ts'
 import {
   BackupServer,
   TransferError,
@@ -47,7 +44,6 @@ import {
 import { getUid, type StateId } from '../api/ids.ts'
 import { getQuarantineLevel, type QuarantineLevel } from '../api/quarantine.ts'
 import type { Trials } from '../quarantine/trials.ts'
-import { readBackup } from '../../cluster/backup/file.ts'
 import { addAnnotations, replaceAnnotations } from '../api/annotations.ts'
 import { chooseRestoredDataId } from '../state/data-ids.ts'
 import { describeOutdatedCopy } from '../state/outdated.ts'
@@ -92,19 +88,17 @@ interface RunningTransfer extends Disposable {
   isAccepted?: true
 }
 
-const REQUEST_PATTERN = /^(backup|restore):([0-9a-f]{64})$/
 /** A file may be this much larger than twice its content. Padding would otherwise let an upload fill the database. */
 const FILE_SLACK_BYTES = 4 << 20
 
 export class Transfers {
+  readonly awaiting = new AwaitingClusters()
   readonly #options: TransfersOptions
   readonly #server: BackupServer
   readonly #pendingRestores: PendingRestores
   readonly #surroundings: SurroundingsReader
   /** The virtual cluster of each state that this replica is about to restore. Any replica can restore a paused cluster. */
   readonly #uploaded = new Map<StateId, string>()
-  /** The uids of the clusters without data whose wait for a backup the status does not show yet. */
-  readonly #unrecorded = new Set<string>()
   /** The virtual clusters whose scheduled backup is being read. */
   readonly #spooling = new Set<string>()
   /** The uploads and scheduled backups in progress. */
@@ -206,23 +200,6 @@ export class Transfers {
   /** Whether a virtual cluster without a state must wait for a backup. */
   isRestoreRequested(object: VirtualCluster): boolean {
     return parseRequest(object)?.verb === 'restore'
-  }
-
-  /**
-   * Whether a cluster that has never had a state must wait for a backup. Unlike the request, this outlasts the backups and the
-   * failed restores of earlier clients, which replace or remove the annotation.
-   */
-  awaitsBackup(object: VirtualCluster): boolean {
-    return (
-      isRestoreTarget(object) || this.#unrecorded.has(getUid(object)) || readIncident(object.status) === 'Restoring'
-    )
-  }
-
-  /** Must be called for each informer event, because a request may be gone by the time of the first reconciliation. */
-  observe({ type, object }: Pick<InformerEvent<VirtualCluster>, 'type' | 'object'>): void {
-    if (type === 'delete' || hasHadData(object) || readIncident(object.status) !== undefined)
-      this.#unrecorded.delete(getUid(object))
-    else if (this.isRestoreRequested(object)) this.#unrecorded.add(getUid(object))
   }
 
   /** Lists the virtual clusters with a transfer in progress or a backup that is not restored yet. */
@@ -368,29 +345,8 @@ export class Transfers {
   }
 
   #describe(object: VirtualCluster, id: StateId, surroundings: Surroundings): BackupMetadata {
-    const { namespace = '', name = '', labels, annotations = {} } = object.metadata
-    const inForce = revertUnappliedEdits(object)
-    const own = [
-      ...Object.entries(annotations).filter(([key]) => !key.startsWith('tenantry.dev/')),
-      ...Object.entries(recordOwnFields(inForce) ?? {}),
-    ]
-    const virtualCluster = {
-      namespace,
-      name,
-      ...(labels && { labels }),
-      ...(own.length > 0 && { annotations: Object.fromEntries(own) }),
-      spec: inForce.spec,
-    }
     const dataId = this.#options.getStates().getDataId(id)
-    const kubernetesVersion = getDataVersion(object)
-    return {
-      id,
-      ...(dataId !== id && { dataId }),
-      taken: new Date(this.#options.now()).toISOString(),
-      ...(kubernetesVersion !== undefined && { kubernetesVersion }),
-      virtualCluster,
-      ...surroundings,
-    }
+    return buildHeader(object, { id, dataId, now: this.#options.now(), surroundings })
   }
 
   async #upload(
@@ -480,22 +436,10 @@ export class Transfers {
   }
 }
 
-async function readHeader(file: string): Promise<BackupHeader> {
-  for await (const first of readBackup(createReadStream(file))) if ('head' in first) return first.head
-  throw corruptBackupError('it has no header')
-}
-
 function findRejection(level: QuarantineLevel, verb: ExpectedTransfer['verb']): TransferError | undefined {
   if (level === 'none' || (level !== 'stopped' && verb === 'backup')) return undefined
   return new TransferError(
     409,
     `the quarantine of the virtual cluster allows no ${verb}; see its condition Quarantined`,
   )
-}
-
-function parseRequest({
-  metadata,
-}: VirtualCluster): { readonly verb: ExpectedTransfer['verb']; readonly hash: string } | undefined {
-  const [, verb, hash] = REQUEST_PATTERN.exec(metadata.annotations?.[TRANSFER_ANNOTATION] ?? '') ?? []
-  return hash === undefined ? undefined : { verb: verb as ExpectedTransfer['verb'], hash }
 }

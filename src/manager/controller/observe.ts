@@ -153,7 +153,7 @@ async function findIncident(context: ReconcileContext, { object, state }: Subjec
     return { reason: 'Restoring', message }
   }
   // A backup request replaces the annotation, and a failed attempt removes it. Neither is a decision to start empty.
-  const wasWaiting = state.state === 'new' && transfers.awaitsBackup(object)
+  const wasWaiting = state.state === 'new' && transfers.awaiting.has(object)
   if (
     wasWaiting ||
     awaitsSavedState(object, state) ||

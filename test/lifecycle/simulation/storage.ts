@@ -117,7 +117,9 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     listBusyClusters: () => [],
     hasUpload: (id: string) => world.uploads.has(id),
     isRestoreRequested: (object: VirtualCluster) => readRequest(object) !== undefined,
-    awaitsBackup: (object: VirtualCluster) => isRestoreTarget(object) || readIncident(object.status) === 'Restoring',
+    awaiting: {
+      has: (object: VirtualCluster) => isRestoreTarget(object) || readIncident(object.status) === 'Restoring',
+    },
     getPendingRestore: (id: string) =>
       world.uploads.get(id) && {
         file: EMPTY_BACKUP,

@@ -147,7 +147,7 @@ export function isNew({ transfers }: ControllerContext, object: VirtualCluster, 
     ({ type, reason }) => type === 'Ready' && reason === 'Quarantined',
   )
   const hasNotStarted = phase === 'Pending' || phase === 'Failed' || (phase === 'Waiting' && isQuarantined === true)
-  return state === 'new' && hasNotStarted && !transfers.awaitsBackup(object)
+  return state === 'new' && hasNotStarted && !transfers.awaiting.has(object)
 }
 
 export const digestSpec = ({ spec }: VirtualCluster): string => digestJson(selectClassBoundFields(spec))
