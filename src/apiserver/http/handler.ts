@@ -27,6 +27,7 @@ import { decodePath, isClean, isLongRunning, parseRequest } from './request.ts'
 import type { RequestInfo } from './request.ts'
 import { after } from './timers.ts'
 import { serveResource } from './verbs.ts'
+import { estimateRequestBytes, hasLargeHead } from './request-memory.ts'
 
 const TIMEOUT = 60_000
 
@@ -172,9 +173,10 @@ async function respond(
     return exchange.respond(200, { 'content-type': 'application/json' }, String(options.activity?.idleMs ?? 0))
   if (user === SYNCER_USER && info.path === WORK_PATH && options.activity !== undefined)
     return exchange.respond(200, { 'content-type': 'application/json' }, JSON.stringify(options.activity.reportWork()))
-  const open = long
-    ? options.fairShare?.shares.admitLongRunning(options.fairShare.cluster, estimateRequestBytes(exchange))
-    : undefined
+  const open =
+    long || hasLargeHead(exchange)
+      ? options.fairShare?.shares.admitLongRunning(options.fairShare.cluster, estimateRequestBytes(exchange))
+      : undefined
   const counted = count(options, info, long)
   try {
     const flow = options.flows?.classify(attributesOf(info, user))
@@ -227,17 +229,6 @@ async function respond(
     counted?.()
     open?.()
   }
-}
-
-/** The most that the transport buffers of a body that is not read: the flow-control window of an HTTP/2 stream. */
-const UNREAD_BODY_BYTES = 256 << 10
-
-/** Returns the memory that a request holds while it is open. The query is kept as text and in parsed form. */
-export function estimateRequestBytes(exchange: Exchange): number {
-  const { path, query, headers } = exchange
-  let bytes = path.length + 4 * query.length + (exchange.hasBody === true ? UNREAD_BODY_BYTES : 0)
-  for (const name in headers) bytes += name.length + headers[name]!.length
-  return bytes
 }
 
 const READS: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'head', 'options'])

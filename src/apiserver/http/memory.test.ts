@@ -5,6 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { decodeEnvelope, decodeMessage } from '../../machinery/codec/protobuf.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import { shrinkDecoded } from '../../store/decoded.ts'
+import { FairShare } from '../fairshare/fairshare.ts'
 import { deriveEntry } from '../registry/versions/derived-entry.ts'
 import { testServer } from './fixture.ts'
 import { LargeBodies } from './large-bodies.ts'
@@ -101,3 +102,20 @@ test('a write to a subresource reports the first 1,000 of its validation errors'
   assert.equal(json.details.causes.length, 1000)
   assert.equal(json.details.causes[0].field, 'status.conditions[0].type')
 })
+
+const listParts = (separator: string): string => Array.from({ length: 8000 }, (_, i) => `k${i}`).join(separator)
+
+for (const [what, query, headers] of [
+  ['the terms of a watch', `watch=1&labelSelector=${listParts(',')}`],
+  ['the escaped terms of a watch', `watch=1&labelSelector=${listParts('%2C')}`],
+  ['the parameters of a watch', `watch=1&${listParts('&')}`],
+  ['the groups of a watch', 'watch=1', { 'impersonate-user': 'a', 'impersonate-group': listParts(', ') }],
+  ['the terms of a list', `labelSelector=${listParts(',')}`],
+] as const)
+  test(`${what} count in the memory for open requests at their parsed size`, async () => {
+    const shares = new FairShare({ clientPoolBytes: () => MIB })
+    const { send } = await testServer({ fairShare: { shares, cluster: 'a' } })
+    const path = '/api/v1/namespaces/default/configmaps'
+    assert.equal((await send('GET', `${path}?timeoutSeconds=1&${query}`, undefined, headers)).status, 429)
+    assert.equal((await send('GET', `${path}?labelSelector=a,b`)).status, 200)
+  })

@@ -42,6 +42,8 @@ export interface WatchRequest {
 const AHEAD = 256 * 1024
 /** Lines are batched into writes of about this many bytes. */
 const CHUNK = 64 * 1024
+/** The memory of a queued event without its entry. The initial state has one for each object. */
+const QUEUED_EVENT_BYTES = 56
 const MIN_SECONDS = 1800
 
 /**
@@ -187,7 +189,7 @@ class Feed {
   async #drained(stream: ResponseStream): Promise<void> {
     this.#untrack ??= this.#reply.trackBacklog(
       stream,
-      () => stream.buffered,
+      () => stream.buffered + this.#queue.length * QUEUED_EVENT_BYTES,
       () => this.cut(),
     )
     await new Promise<void>((resolve) => {

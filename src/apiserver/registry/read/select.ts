@@ -4,9 +4,10 @@ import { objectOf } from '../../contract.ts'
 import type { Entry } from '../../../store/contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { parseFieldSelector } from '../../../machinery/selector/fields.ts'
-import { matchesLabels, parseLabelSelector } from '../../../machinery/selector/labels.ts'
+import { parseLabelSelector } from '../../../machinery/selector/labels.ts'
 import { goQuote } from '../../../machinery/quote.ts'
 import { errors } from '../../../machinery/status.ts'
+import { compileLabelMatcher } from '../../../machinery/selector/matcher.ts'
 import { rulesOf } from '../core.ts'
 
 export interface Selection {
@@ -30,16 +31,20 @@ export function compileSelection(served: ServedResource, query: ListCall): Selec
   let namespace: string | undefined
   if (query.labelSelector !== undefined && query.labelSelector !== '') {
     const text = query.labelSelector
-    const selector = parsed(() => parseLabelSelector(text))
-    tests.push((object) => matchesLabels(selector, object.metadata.labels))
+    const matches = compileLabelMatcher(parsed(() => parseLabelSelector(text)))
+    tests.push((object) => matches(object.metadata.labels))
   }
   if (query.fieldSelector !== undefined && query.fieldSelector !== '') {
     const text = query.fieldSelector
-    for (const { field, operator, value } of parsed(() => parseFieldSelector(text))) {
-      const read = fieldOf(served, field)
-      if (operator === '=' && field === 'metadata.name') name = value
-      if (operator === '=' && field === 'metadata.namespace') namespace = value
-      tests.push(operator === '=' ? (object) => read(object) === value : (object) => read(object) !== value)
+    const requirements = parsed(() => parseFieldSelector(text))
+    // One test for each field, however many terms name it.
+    for (const [field, terms] of Map.groupBy(requirements, (term) => term.field)) {
+      const listValues = (wanted: string): string[] =>
+        terms.flatMap(({ operator, value }) => (operator === wanted ? [value] : []))
+      const equal = listValues('=')
+      if (field === 'metadata.name') name = equal.at(-1)
+      if (field === 'metadata.namespace') namespace = equal.at(-1)
+      tests.push(testField(fieldOf(served, field), equal, new Set(listValues('!='))))
     }
   }
   if (tests.length === 0) return EVERYTHING
@@ -53,6 +58,13 @@ export function compileSelection(served: ServedResource, query: ListCall): Selec
       return true
     },
   }
+}
+
+function testField(read: (object: KubeObject) => string, equal: readonly string[], unequal: ReadonlySet<string>): Test {
+  const [wanted] = equal
+  if (wanted === undefined) return (object) => !unequal.has(read(object))
+  const isPossible = !unequal.has(wanted) && equal.every((value) => value === wanted)
+  return (object) => isPossible && read(object) === wanted
 }
 
 function parsed<T>(parse: () => T): T {
