@@ -185,8 +185,13 @@ export interface Informer<T extends KubeObject = KubeObject> {
   ready(): Promise<void>
   readonly synced: boolean
   get(namespace: string, name: string): T | undefined
-  /** Returns all objects, or those of one namespace. The array is new; the objects are shared. */
-  list(namespace?: string): T[]
+  /**
+   * Returns all objects, or those of one namespace. The array is new; the objects are shared.
+   * @param word allows a cache of encoded objects to omit those whose JSON does not contain it
+   */
+  list(namespace?: string, word?: string): T[]
+  /** Returns `namespace/name` of the objects of `list`. Only caches that hold encoded objects implement this method. */
+  keys?(namespace?: string): string[]
   /**
    * Returns the objects for which the index function returned `value`. Indexes are updated with the cache, so this is
    * fast.

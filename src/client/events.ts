@@ -99,6 +99,11 @@ interface ObjectBudget {
   readonly messages: Map<string, number>
 }
 
+/** A queued event must not keep a large object in memory. */
+function toIdentity({ apiVersion, kind, metadata: { name, namespace, uid, resourceVersion } }: KubeObject): KubeObject {
+  return { apiVersion, kind, metadata: { name, namespace, uid, resourceVersion } } as KubeObject
+}
+
 class Recorder implements EventRecorder {
   readonly #client: EventClient
   readonly #options: EventRecorderOptions
@@ -112,7 +117,9 @@ class Recorder implements EventRecorder {
     this.#options = options
   }
 
-  record(object: KubeObject, text: EventText): void {
+  record(object: KubeObject, full: EventText): void {
+    // A message can quote megabytes of an object, and the caches keep it in their keys.
+    const text = { ...full, message: full.message.slice(0, MAX_MESSAGE_LENGTH) }
     const { pending = 1000, combineAfter = Infinity } = this.#options
     const { uid = '', namespace = '', name = '' } = object.metadata
     const objectKey = `${uid}/${namespace}/${name}`
@@ -130,10 +137,10 @@ class Recorder implements EventRecorder {
       queued.count++
       return
     }
-    if (this.#queue.size >= pending || budget.tokens < 1) return this.#options.onDrop?.(object, text)
+    if (this.#queue.size >= pending || budget.tokens < 1) return this.#options.onDrop?.(object, full)
     budget.tokens--
     if (!this.#written.has(key)) budget.messages.set(text.reason, messages + 1)
-    this.#queue.set(key, { object, event, isCombined, count: 1 })
+    this.#queue.set(key, { object: toIdentity(object), event, isCombined, count: 1 })
     this.#work ??= this.#run()
   }
 

@@ -1,4 +1,10 @@
 /** Runs many similar operations concurrently without flooding a server that rejects them. */
+import { getCurrentBudget, MAX_OUTPUT_BYTES } from '../machinery/work-budget.ts'
+
+/** The decoded size of the objects that one batch writes. */
+const MAX_BATCH_BYTES = 1 << 20
+/** After this much output, a reconcile starts no further batch, which leaves budget for its status. */
+const MAX_BURST_BYTES = MAX_OUTPUT_BYTES / 4
 
 export interface BatchResult {
   readonly done: number
@@ -9,16 +15,22 @@ export interface BatchResult {
 
 /**
  * Runs `act` `count` times in batches that start at one and double after each success, up to `largest`. A failing batch
- * skips the remaining calls.
+ * skips the remaining calls. Large writes make the batches smaller and end the run early, so the objects that it has written
+ * must cause another reconcile.
  */
 export async function slowStart(count: number, act: () => Promise<void>, largest = 128): Promise<BatchResult> {
   let done = 0
-  for (let size = 1; done < count; size = Math.min(size * 2, largest)) {
+  const budget = getCurrentBudget()
+  const startBytes = budget?.outputBytes ?? 0
+  for (let size = 1; done < count;) {
     const batch = Math.min(size, count - done)
     const results = await Promise.allSettled(Array.from({ length: batch }, act))
     const failed = results.filter((result) => result.status === 'rejected')
     done += batch - failed.length
     if (failed.length > 0) return { done, failed: failed.length, error: failed[0]!.reason }
+    const writtenBytes = (budget?.outputBytes ?? 0) - startBytes
+    if (writtenBytes > MAX_BURST_BYTES) break
+    size = Math.min(size * 2, largest, Math.ceil(MAX_BATCH_BYTES / (writtenBytes / done)))
   }
   return { done, failed: 0 }
 }

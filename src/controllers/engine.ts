@@ -8,14 +8,20 @@ import type { FairQueue, Taken } from '../client/queue.ts'
 import { StoreError } from '../store/error.ts'
 import { TimeBudget } from '../store/time-budget.ts'
 import { StatusError } from '../machinery/status.ts'
+import { runOutsideBudget, WorkBudgetError } from '../machinery/work-budget.ts'
 import { getControllerActor } from './actors.ts'
-import type { Controller, ControllerContext, ControllerFactory, Log } from './contract.ts'
+import { ClusterBudget, DeferredError } from './budget.ts'
+import { BudgetedClient } from './budgeted-client.ts'
+import type { Controller, ControllerContext, ControllerFactory, Log, Subject } from './contract.ts'
 import { isQuotaRejection, QuotaRetries } from './quota-retries.ts'
+import { recordOverBudget } from './recorder.ts'
 
 /** The engine's metrics. All calls are cheap and synchronous. */
 export interface EngineMetrics {
   /** Records a reconcile: the milliseconds that the key waited in the queue, and that the work took. */
   worked(cluster: string, controller: string, waited: number, took: number, failed: boolean): void
+  /** Counts a reconcile that has exceeded its work budget. */
+  exceededBudget?(controller: string): void
 }
 
 export interface EngineOptions {
@@ -55,18 +61,31 @@ export interface RunningControllers {
   stop(): void
 }
 
-interface Item {
+/** A cluster in the engine. */
+interface Member {
   readonly cluster: EngineCluster
-  readonly controller: Controller
-  readonly key: string
+  readonly client: BudgetedClient
+  readonly budget: ClusterBudget
   /** Aborted when the cluster's controllers stop. */
   readonly signal: AbortSignal
+}
+
+interface Item {
+  readonly member: Member
+  readonly controller: Controller
+  readonly key: string
+  /** Runs in place of a reconcile: see {@link ControllerContext.search}. */
+  readonly fallback?: () => void
 }
 
 /** Maximum number of failing keys whose last log line is tracked. The oldest is evicted first. */
 const REMEMBERED_FAILURES = 10_000
 /** A write that is too large is expensive, and fails again until an object changes, which enqueues its key anyway. */
 const TOO_LARGE_RETRY_MS = 30_000
+/** The same holds for a reconcile past its budget. This time follows its hold. */
+export const OVER_BUDGET_RETRY_MS = 60_000
+/** Deferred reconciles are spread over this time, so that they do not meet again. */
+const MAX_DEFERRAL_MS = 1000
 
 /** Milliseconds per event-loop tick in which keys are started, because many reconciles complete synchronously. */
 const TIME_SLICE_MS = 4
@@ -106,8 +125,14 @@ export class ControllerEngine {
     const stop = new AbortController()
     this.#stops.set(cluster.id, stop)
     if (cluster.weight !== undefined) this.#queue.setWeight(cluster.id, cluster.weight)
+    const member = {
+      cluster,
+      client: new BudgetedClient(cluster.client),
+      budget: new ClusterBudget(),
+      signal: stop.signal,
+    }
     const start = (factory: ControllerFactory, old = false): void => {
-      if (!stop.signal.aborted) this.#start(cluster, factory, stop.signal, old)
+      if (!stop.signal.aborted) this.#start(member, factory, old)
     }
     for (const factory of factories) start(factory, true)
     return {
@@ -154,17 +179,23 @@ export class ControllerEngine {
     await Promise.all(this.#workers)
   }
 
-  #start(cluster: EngineCluster, factory: ControllerFactory, signal: AbortSignal, old: boolean): void {
+  #start(member: Member, factory: ControllerFactory, old: boolean): void {
+    const { cluster, signal } = member
     let finds = old
     const context: ControllerContext = {
-      client: new ActingClient(cluster.client, () => getControllerActor(controller.name)),
+      client: new ActingClient(member.client, () => getControllerActor(controller.name)),
       enqueue: (key, delay = 0) => {
         if (signal.aborted) return
         const name = `${controller.name}/${key}`
-        if (delay > 0) this.#queue.addAfter(cluster.id, name, { cluster, controller, key, signal }, delay)
-        else if (finds) this.#queue.addOld(cluster.id, name, { cluster, controller, key, signal })
-        else this.#queue.add(cluster.id, name, { cluster, controller, key, signal })
+        if (delay > 0) this.#queue.addAfter(cluster.id, name, { member, controller, key }, delay)
+        else if (finds) this.#queue.addOld(cluster.id, name, { member, controller, key })
+        else this.#queue.add(cluster.id, name, { member, controller, key })
       },
+      search: (key, search, fallback) => {
+        if (signal.aborted || member.budget.search(search, this.#clock.steady())) return
+        this.#queue.add(cluster.id, `${controller.name} ${key}`, { member, controller, key, fallback })
+      },
+      reportOverBudget: (subject, error) => this.#reportOverBudget(member, controller, subject, error),
       now: () => this.#clock.now(),
       steady: () => this.#clock.steady(),
       random: this.#options.random ?? Math.random,
@@ -192,14 +223,20 @@ export class ControllerEngine {
     if (taken === undefined) return false
     const stretches = taken.old ? this.#oldStretches : this.#stretches
     for (let full = stretches.waitIfExhausted(); full !== undefined; full = stretches.waitIfExhausted()) await full
-    const pause = taken.old ? undefined : taken.item.cluster.waitForSeat?.()
+    const pause = taken.old ? undefined : taken.item.member.cluster.waitForSeat?.()
     if (pause !== undefined) await pause
     await this.#one(taken)
     return true
   }
 
   async #one(taken: Taken<Item>): Promise<void> {
-    const { cluster, controller, key } = taken.item
+    const { member, controller, key, fallback } = taken.item
+    const { cluster, budget } = member
+    const holdMs = budget.getHoldMs(taken.key, this.#clock.steady())
+    if (holdMs > 0) {
+      if (!member.signal.aborted) this.#queue.addAfter(taken.flow, taken.key, taken.item, holdMs)
+      return taken.done()
+    }
     const retries = this.#quotaRetries.get(cluster)
     const quotaChanges = retries?.changes ?? 0
     retries?.delete(taken.key)
@@ -207,14 +244,14 @@ export class ControllerEngine {
     let failed = false
     this.#options.onTurn?.(taken.flow)
     try {
-      await controller.reconcile(key)
+      if (fallback === undefined) await budget.reconcile(() => controller.reconcile(key))
+      else fallback()
+      budget.forget(taken.key)
       this.#queue.forget(taken.flow, taken.key)
     } catch (error) {
       if (this.#stops.has(taken.flow)) {
         failed = true
-        if (error instanceof StatusError && error.code === 413)
-          this.#queue.addAfter(taken.flow, taken.key, taken.item, TOO_LARGE_RETRY_MS)
-        else this.#queue.retry(taken.flow, taken.key, taken.item)
+        this.#retry(taken, error)
         if (isQuotaRejection(error)) this.#awaitQuota(taken, quotaChanges)
         this.#report(taken, error)
       }
@@ -224,8 +261,30 @@ export class ControllerEngine {
     }
   }
 
+  #retry({ flow, key, item }: Taken<Item>, error: unknown): void {
+    const { member, controller } = item
+    const retryAfter = (delayMs: number): void => this.#queue.addAfter(flow, key, item, delayMs)
+    if (error instanceof DeferredError) retryAfter(1 + (this.#options.random ?? Math.random)() * MAX_DEFERRAL_MS)
+    else if (error instanceof WorkBudgetError) {
+      retryAfter(member.budget.hold(key, this.#clock.steady()) + OVER_BUDGET_RETRY_MS)
+      this.#reportOverBudget(member, controller, controller.findSubject?.(item.key), error)
+    } else if (error instanceof StatusError && error.code === 413) retryAfter(TOO_LARGE_RETRY_MS)
+    else this.#queue.retry(flow, key, item)
+  }
+
+  #reportOverBudget({ cluster }: Member, { name }: Controller, subject: Subject | undefined, error: Error): void {
+    this.#options.metrics?.exceededBudget?.(name)
+    const client = new ActingClient(cluster.client, () => getControllerActor(name))
+    const message = `${name} controller: ${error.message}`
+    runOutsideBudget(() =>
+      recordOverBudget(client, `${name}-controller`, subject, message, () => this.#clock.now()),
+    ).catch((failure: unknown) =>
+      this.#options.log.debug('event not written', { cluster: cluster.id, controller: name, error: String(failure) }),
+    )
+  }
+
   #awaitQuota({ flow, key, item }: Taken<Item>, seenChanges: number): void {
-    const { cluster, signal } = item
+    const { cluster, signal } = item.member
     if (signal.aborted) return
     const retries = this.#quotaRetries.get(cluster) ?? new QuotaRetries(cluster.client, signal)
     this.#quotaRetries.set(cluster, retries)
@@ -243,7 +302,8 @@ export class ControllerEngine {
       ...(error instanceof Error && !(error instanceof StatusError) ? { stack: error.stack } : {}),
     }
     const isStopping = error instanceof StoreError && error.code === 'closed'
-    if ((error instanceof StatusError && error.code === 409) || isTerminating(error) || isStopping) {
+    const isConflict = error instanceof StatusError && error.code === 409
+    if (isConflict || isTerminating(error) || isStopping || error instanceof DeferredError) {
       this.#options.log.debug('reconcile will be retried', fields)
       return
     }

@@ -19,6 +19,8 @@ export interface LoopCluster extends AsyncDisposable {
   readonly engine: ControllerEngine
   /** Warnings and errors that controllers logged. */
   readonly loggedErrors: readonly string[]
+  /** The name of the controller, for each time that a work budget was exceeded. */
+  readonly overBudget: readonly string[]
   create(resource: Resource, object: object, namespace?: string): Promise<KubeObject>
   /** Returns the object, or undefined if it does not exist. */
   find(resource: Resource, namespace: string, name: string): Promise<KubeObject | undefined>
@@ -63,7 +65,9 @@ export async function loopCluster(controllers: readonly ControllerFactory[], clo
       return Buffer.from(document.body as Buffer).toString()
     },
   })
-  const engine = new ControllerEngine({ log, concurrency: 16, ...(clock !== undefined && { clock }) })
+  const overBudget: string[] = []
+  const metrics = { worked: () => {}, exceededBudget: (name: string) => void overBudget.push(name) }
+  const engine = new ControllerEngine({ log, metrics, concurrency: 16, ...(clock !== undefined && { clock }) })
   const running = engine.add({ id: 'test', client }, controllers)
   const find = async (resource: Resource, namespace: string, name: string): Promise<KubeObject | undefined> => {
     return ignoreNotFound(client.get(resource, name, { namespace }))
@@ -73,6 +77,7 @@ export async function loopCluster(controllers: readonly ControllerFactory[], clo
     client,
     engine,
     loggedErrors,
+    overBudget,
     find,
     create: (resource, object, namespace = 'default') => {
       const where = resource.namespaced ? { namespace } : {}

@@ -1,5 +1,8 @@
 /** Names, keys, times and owners of objects. */
 import type { KubeObject, OwnerReference } from '../machinery/object.ts'
+import { chargeWork, type Cost } from '../machinery/work-budget.ts'
+
+const COMPARISONS: Cost = { cause: 'comparing objects', fix: 'make its template smaller, or keep fewer revisions' }
 
 /** `namespace/name`; a cluster-scoped object's key is `/name`. */
 export function keyOf(object: KubeObject): string {
@@ -58,19 +61,34 @@ export function label(object: KubeObject, name: string): string | undefined {
  * same. This differs from `equalJson`, because a controller computes empty lists that a stored object omits.
  */
 export function sameValue(a: unknown, b: unknown): boolean {
+  comparedMembers = 0
+  const isSame = compare(a, b)
+  chargeWork(1 + 3 * comparedMembers, COMPARISONS)
+  return isSame
+}
+
+/** The work of the comparison that is running. */
+let comparedMembers = 0
+
+function compare(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (isNothing(a) && isNothing(b)) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
   if (Array.isArray(a) || Array.isArray(b)) {
     if (!Array.isArray(a) || !Array.isArray(b) || a.length !== b.length) return false
-    return a.every((item, i) => sameValue(item, b[i]))
+    comparedMembers += a.length
+    return a.every((item, i) => compare(item, b[i]))
   }
   const left = a as Record<string, unknown>
   const right = b as Record<string, unknown>
-  for (const key of Object.keys(left)) {
-    if (!sameValue(left[key], Object.hasOwn(right, key) ? right[key] : undefined)) return false
+  const leftKeys = Object.keys(left)
+  comparedMembers += leftKeys.length
+  for (const key of leftKeys) {
+    if (!compare(left[key], Object.hasOwn(right, key) ? right[key] : undefined)) return false
   }
-  for (const key of Object.keys(right)) if (!Object.hasOwn(left, key) && !isNothing(right[key])) return false
+  const rightKeys = Object.keys(right)
+  comparedMembers += rightKeys.length
+  for (const key of rightKeys) if (!Object.hasOwn(left, key) && !isNothing(right[key])) return false
   return true
 }
 

@@ -8,7 +8,7 @@ import { isReason } from '../machinery/status.ts'
 import { forEachLimited } from './batches.ts'
 import type { ControllerFactory } from './contract.ts'
 import { withCondition } from './conditions.ts'
-import { parseTime } from './meta.ts'
+import { keyOf, parseTime, splitKey } from './meta.ts'
 import type { Node, Pod } from './objects.ts'
 import { BY_NODE, indexByNode, isTerminal } from './pods.ts'
 import { timestamp } from '../machinery/codec/times.ts'
@@ -16,7 +16,7 @@ import { timestamp } from '../machinery/codec/times.ts'
 /** Milliseconds that a node may be missing before its pods count as orphaned. */
 const QUARANTINE = 40_000
 const FINISHED = 'finished'
-const UNSCHEDULED = 'unscheduled'
+const UNSCHEDULED = 'unscheduled/'
 
 export interface PodGcOptions {
   /** Maximum number of finished pods that are kept; 0 means no limit. @default 12500 */
@@ -25,7 +25,7 @@ export interface PodGcOptions {
   readonly only?: (pod: Pod) => boolean
 }
 
-/** Keys: `finished`, `unscheduled`, `node/<name>`. Nothing is polled: changes of pods and nodes cause all work. */
+/** Keys: `finished`, `unscheduled/<namespace>/<name>`, `node/<name>`. Nothing is polled: changes of pods and nodes cause all work. */
 export function podGarbageCollector({
   terminatedPodThreshold = 12_500,
   only = () => true,
@@ -34,6 +34,12 @@ export function podGarbageCollector({
     const { client } = context
     const pods = client.informer<Pod>(resources.pods)
     const nodes = client.informer<Node>(resources.nodes)
+    /** The creation times of the finished pods, by key. There may be too many to decode at once. */
+    const finished = new Map<string, number>()
+    const find = (key: string): Pod | undefined => {
+      const { namespace, name } = splitKey(key)
+      return pods.get(namespace, name)
+    }
     const remove = async (pod: Pod): Promise<void> => {
       if (!only(pod)) return
       const { namespace, name, uid } = pod.metadata
@@ -48,42 +54,36 @@ export function podGarbageCollector({
       name: 'pod-gc',
       start() {
         indexByNode(pods)
-        pods.addIndex(FINISHED, (pod) => (isTerminal(pod) ? [FINISHED] : []))
         pods.onEvent((event) => {
-          if (event.type === 'delete') return
           const pod = event.object
+          if (event.type !== 'delete' && isTerminal(pod) && only(pod))
+            finished.set(keyOf(pod), parseTime(pod.metadata.creationTimestamp))
+          else if (finished.size > 0) finished.delete(keyOf(pod))
+          if (event.type === 'delete') return
           const old = event.type === 'update' ? event.old : undefined
           if (isTerminal(pod) && (old === undefined || !isTerminal(old))) context.enqueue(FINISHED, 1000)
           const { nodeName } = pod.spec
-          if (nodeName === undefined && pod.metadata.deletionTimestamp !== undefined) context.enqueue(UNSCHEDULED)
-          if (nodeName === undefined || old?.spec.nodeName === nodeName || !nodes.synced) return
+          if (nodeName === undefined && pod.metadata.deletionTimestamp !== undefined)
+            context.enqueue(UNSCHEDULED + keyOf(pod))
+          if (nodeName === undefined || old?.spec.nodeName === nodeName) return
           if (nodes.get('', nodeName) === undefined) context.enqueue(`node/${nodeName}`, QUARANTINE)
         })
         nodes.onEvent(({ type, object }) => {
           if (type === 'delete') context.enqueue(`node/${object.metadata.name!}`, QUARANTINE)
         })
-        context.enqueue('start')
       },
       async reconcile(key) {
         await Promise.all([pods.ready(), nodes.ready()])
         if (key === FINISHED) {
-          if (terminatedPodThreshold > 0)
-            await forEachLimited(surplus(pods.byIndex(FINISHED, FINISHED).filter(only)), remove)
+          await forEachLimited(listSurplus(), async (one) => {
+            const pod = find(one)
+            if (pod !== undefined && isTerminal(pod)) await remove(pod)
+          })
           return
         }
-        if (key === UNSCHEDULED) {
-          const ending = pods.list().filter((pod) => pod.metadata.deletionTimestamp !== undefined)
-          await forEachLimited(
-            ending.filter((pod) => pod.spec.nodeName === undefined),
-            remove,
-          )
-          return
-        }
-        if (key === 'start') {
-          const missing = new Set(pods.list().map((pod) => pod.spec.nodeName ?? ''))
-          for (const name of missing) {
-            if (name !== '' && nodes.get('', name) === undefined) context.enqueue(`node/${name}`, QUARANTINE)
-          }
+        if (key.startsWith(UNSCHEDULED)) {
+          const pod = find(key.slice(UNSCHEDULED.length))
+          if (pod?.metadata.deletionTimestamp !== undefined && pod.spec.nodeName === undefined) await remove(pod)
           return
         }
         const name = key.slice('node/'.length)
@@ -95,11 +95,13 @@ export function podGarbageCollector({
       },
     }
 
-    function surplus(finished: Pod[]): Pod[] {
-      const extra = finished.length - terminatedPodThreshold
-      if (extra <= 0) return []
-      const age = (pod: Pod): number => parseTime(pod.metadata.creationTimestamp)
-      return finished.toSorted((a, b) => age(a) - age(b)).slice(0, extra)
+    function listSurplus(): string[] {
+      const extra = finished.size - terminatedPodThreshold
+      if (terminatedPodThreshold <= 0 || extra <= 0) return []
+      return [...finished]
+        .toSorted(([, a], [, b]) => a - b)
+        .slice(0, extra)
+        .map(([key]) => key)
     }
 
     async function nodeExists(name: string): Promise<boolean> {

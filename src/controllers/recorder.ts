@@ -1,8 +1,11 @@
 /** Configures the shared event recorder for a built-in controller. */
 import { crc32 } from 'node:zlib'
 import { createEventRecorder } from '../client/events.ts'
-import type { KubeObject } from '../machinery/object.ts'
-import type { ControllerContext } from './contract.ts'
+import type { Client } from '../client/contract.ts'
+import { apiVersionOf, type KubeObject } from '../machinery/object.ts'
+import { getCurrentBudget, runOutsideBudget, BUDGET_EXCEEDED_REASON } from '../machinery/work-budget.ts'
+import type { ControllerContext, Subject } from './contract.ts'
+import { resources } from '../client/resources.ts'
 
 export interface EventRecorder {
   /** Queues an event about the object. Returns immediately and never throws. */
@@ -38,7 +41,30 @@ export function createRecorder(context: ControllerContext, component: string, re
   let recorder: ReturnType<typeof create> | undefined
   return {
     event(object, type, reason, message) {
-      if (!context.signal.aborted) (recorder ??= create()).record(object, { type, reason, message })
+      // A reconcile past its budget would report the effects of that, and the engine reports the cause.
+      if (context.signal.aborted || getCurrentBudget()?.error !== undefined) return
+      runOutsideBudget(() => (recorder ??= create()).record(object, { type, reason, message }))
     },
   }
+}
+
+const CLUSTER_SUBJECT: Subject = { resource: resources.namespaces, key: 'kube-system' }
+
+/** Records the Warning event of an object that has exceeded its work budget. Repeats are counted in one Event. */
+export async function recordOverBudget(
+  client: Client,
+  component: string,
+  subject: Subject | undefined,
+  message: string,
+  now: () => number,
+): Promise<void> {
+  const { resource, key } = subject ?? CLUSTER_SUBJECT
+  const at = key.indexOf('/')
+  const object = await client.get(resource, key.slice(at + 1), { namespace: key.slice(0, Math.max(0, at)) })
+  const regarding = { apiVersion: apiVersionOf(resource), kind: resource.kind }
+  const event = { type: 'Warning', reason: BUDGET_EXCEEDED_REASON, message } as const
+  await createEventRecorder(client, { component, regarding, now }).recordOnce(object, event, {
+    key: component,
+    renew: true,
+  })
 }

@@ -3,6 +3,9 @@ import type { KubeObject } from './object.ts'
 import type { Quantity } from './quantity.ts'
 import { addQuantities, compareQuantities, parseQuantity } from './quantity.ts'
 import type * as api from './types/kinds.ts'
+import { chargeWork, type Cost } from './work-budget.ts'
+
+const AMOUNTS: Cost = { cause: 'adding up the resources of pods', fix: 'use fewer containers and resource names' }
 
 /** Amounts by resource name. */
 export type Quantities = ReadonlyMap<string, Quantity>
@@ -15,7 +18,9 @@ const POD_LEVEL = (name: string): boolean => name === 'cpu' || name === 'memory'
 /** Parsed amounts. Validation has already checked that they parse. */
 export function quantities(amounts: Readonly<Record<string, string>> | undefined): Map<string, Quantity> {
   const out = new Map<string, Quantity>()
-  for (const [name, text] of Object.entries(amounts ?? {})) {
+  const entries = Object.entries(amounts ?? {})
+  chargeWork(5 + 30 * entries.length, AMOUNTS)
+  for (const [name, text] of entries) {
     const value = parseQuantity(String(text))
     if (value !== undefined) out.set(name, value)
   }
@@ -36,9 +41,12 @@ function total(pod: KubeObject, which: 'requests' | 'limits'): Quantities {
     if (container.restartPolicy === 'Always') {
       add(sum, own)
       add(sidecars, own)
-      raise(peak, sidecars)
     } else {
-      add(own, sidecars)
+      // For other names, the sum already contains the sidecars.
+      for (const [name, amount] of own) {
+        const beside = sidecars.get(name)
+        if (beside !== undefined) own.set(name, addQuantities(amount, beside))
+      }
       raise(peak, own)
     }
   }

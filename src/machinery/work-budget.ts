@@ -13,6 +13,8 @@ import { errors, StatusError } from './status.ts'
 export const MAX_WORK_STEPS = 20_000_000
 /** The decoded size of all objects that one reconciliation writes, or that one translation produces. */
 export const MAX_OUTPUT_BYTES = 64 << 20
+/** The bytes of a stored object that one step decodes. */
+export const DECODED_BYTES_PER_STEP = 4
 /** The reason of the Warning event on an object that has exceeded its budget. */
 export const BUDGET_EXCEEDED_REASON = 'WorkBudgetExceeded'
 
@@ -54,6 +56,10 @@ export class WorkBudget {
     return this.#steps
   }
 
+  get outputBytes(): number {
+    return this.#outputBytes
+  }
+
   /** @throws WorkBudgetError */
   charge(steps: number, cost?: Cost): void {
     this.#steps += steps
@@ -61,22 +67,33 @@ export class WorkBudget {
     if (this.#error !== undefined) throw this.#error
   }
 
+  /** Charges the decoding of a stored object. @throws WorkBudgetError */
+  chargeInput(bytes: number, cost: Cost): void {
+    this.charge(bytes / DECODED_BYTES_PER_STEP, cost)
+  }
+
   /** Returns the decoded size of the value. The walk stops at the limit. @throws WorkBudgetError */
   chargeOutput(value: unknown, cost: Cost, maxBytes: number): number {
     if (this.#error !== undefined) throw this.#error
     const bytes = measureSize(value, maxBytes)
     this.#outputBytes += bytes
-    if (bytes > maxBytes) this.#error = this.#exceed(`${maxBytes / 2 ** 20} MiB for one object`, cost)
+    if (bytes > maxBytes) this.#error = this.#exceed(`${formatBytes(maxBytes)} for one object`, cost)
     else if (this.#outputBytes > MAX_OUTPUT_BYTES)
-      this.#error = this.#exceed(`${MAX_OUTPUT_BYTES / 2 ** 20} MiB of output`, cost)
+      this.#error = this.#exceed(`${formatBytes(MAX_OUTPUT_BYTES)} of output`, cost)
     if (this.#error !== undefined) throw this.#error
     return bytes
+  }
+
+  protected fail(error: WorkBudgetError): never {
+    throw (this.#error ??= error)
   }
 
   #exceed(limit: string, cost: Cost | undefined): WorkBudgetError {
     return new WorkBudgetError(this.#activity, limit, cost)
   }
 }
+
+const formatBytes = (bytes: number): string => (bytes < 1 << 20 ? `${bytes / 1024} KiB` : `${bytes / 2 ** 20} MiB`)
 
 /** A timer or a callback inherits its creator's scope, so the scope loses its budget when the work has ended. */
 interface Scope {
@@ -116,9 +133,11 @@ export function runOutsideBudget<T>(work: () => T): T {
   return scopes.run(undefined, work)
 }
 
+export const getCurrentBudget = (): WorkBudget | undefined => scopes.getStore()?.budget
+
 /** Charges the current budget, if there is one. Call it before the work. @throws WorkBudgetError */
 export function chargeWork(steps: number, cost: Cost): void {
-  scopes.getStore()?.budget?.charge(steps, cost)
+  getCurrentBudget()?.charge(steps, cost)
 }
 
 /**
@@ -127,7 +146,7 @@ export function chargeWork(steps: number, cost: Cost): void {
  * @throws WorkBudgetError
  */
 export function chargeOutput(value: unknown, cost: Cost, maxBytes: number = MAX_DECODED_BYTES): number {
-  return scopes.getStore()?.budget?.chargeOutput(value, cost, maxBytes) ?? 0
+  return getCurrentBudget()?.chargeOutput(value, cost, maxBytes) ?? 0
 }
 
 /** Returns the number of items that one reconciliation or translation may expand. */

@@ -7,11 +7,24 @@ import { objectOf } from '../contract.ts'
 import type { CachedState, HandlerOptions, Informer, InformerEvent, InformerOptions } from '../../client/contract.ts'
 import { listMembers, hasMember, withMember, withoutMember, type SmallSet } from '../../machinery/small-set.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import { chargeWork, type Cost, getCurrentBudget, runOutsideBudget } from '../../machinery/work-budget.ts'
 import type { Entry, Range, StoreEvent } from '../../store/contract.ts'
 import { getCachedView } from '../registry/versions/convert.ts'
 import { listPrefix } from '../registry/key.ts'
 import type { Selection } from '../registry/read/select.ts'
 import { compileSelection } from '../registry/read/select.ts'
+import { weighDecoded } from '../../store/decoded.ts'
+
+const READS: Cost = {
+  cause: 'reading the objects that it may refer to',
+  fix: 'make those objects smaller, or spread them over more namespaces',
+}
+
+/** The work of finding an object. */
+const READ_STEPS = 10
+/** The caller of a list works on each object, which takes longer for a large one. */
+const LISTED_BYTES_PER_STEP = 32
+const SEARCHED_BYTES_PER_STEP = 128
 
 type Handler = (event: InformerEvent) => void
 
@@ -49,26 +62,41 @@ export class RangeInformer implements Informer {
   get(namespace: string, name: string): KubeObject | undefined {
     if (namespace.includes('/') || name.includes('/')) return undefined
     const key = `${this.#resource.prefix}${this.#resource.info.namespaced ? namespace : ''}/${name}`
-    return key.startsWith(this.#prefix) ? this.#object(this.#range.get(key)) : undefined
+    return key.startsWith(this.#prefix) ? this.#read(this.#range.get(key), false) : undefined
   }
 
-  list(namespace = ''): KubeObject[] {
-    const prefix = listPrefix(this.#resource, namespace)
-    // Use the narrower of the two namespaces. Disjoint namespaces match nothing.
-    const from = prefix.startsWith(this.#prefix) ? prefix : this.#prefix.startsWith(prefix) ? this.#prefix : undefined
-    if (from === undefined) return []
+  list(namespace = '', word?: string): KubeObject[] {
     const out: KubeObject[] = []
-    for (const entry of this.#range.list(from).entries) {
-      const object = this.#object(entry)
+    for (const entry of this.#listEntries(namespace)) {
+      if (word !== undefined && entry.object === undefined) {
+        chargeWork(READ_STEPS + entry.bytes.length / SEARCHED_BYTES_PER_STEP, READS)
+        if (!entry.bytes.includes(word)) continue
+      }
+      const object = this.#read(entry, true)
       if (object !== undefined) out.push(object)
     }
     return out
   }
 
+  keys(namespace = ''): string[] {
+    const entries = this.#listEntries(namespace)
+    chargeWork(READ_STEPS * entries.length, READS)
+    const selected = this.#selection.empty ? entries : entries.filter((entry) => this.#read(entry, true) !== undefined)
+    return selected.map(({ key }) => key.slice(this.#resource.prefix.length))
+  }
+
+  #listEntries(namespace: string): readonly Entry[] {
+    const prefix = listPrefix(this.#resource, namespace)
+    // Use the narrower of the two namespaces. Disjoint namespaces match nothing.
+    const from = prefix.startsWith(this.#prefix) ? prefix : this.#prefix.startsWith(prefix) ? this.#prefix : undefined
+    return from === undefined ? [] : this.#range.list(from).entries
+  }
+
   byIndex(name: string, value: string): KubeObject[] {
     const out: KubeObject[] = []
+    chargeWork(READ_STEPS, READS)
     for (const key of this.#index(name).keys.get(value) ?? []) {
-      const object = this.#object(this.#range.get(key))
+      const object = this.#read(this.#range.get(key), true)
       if (object !== undefined) out.push(object)
     }
     return out
@@ -88,10 +116,12 @@ export class RangeInformer implements Informer {
   addIndex(name: string, of: (object: KubeObject) => readonly string[]): void {
     if (this.#indexes?.has(name) === true) return
     const index: Index = { of, keys: new Map<string, Set<string>>() }
-    for (const entry of this.#range.list(this.#prefix).entries) {
-      const object = this.#object(entry)
-      if (object !== undefined) insert(index, entry.key, object)
-    }
+    runOutsideBudget(() => {
+      for (const entry of this.#range.list(this.#prefix).entries) {
+        const object = this.#object(entry)
+        if (object !== undefined) insert(index, entry.key, object)
+      }
+    })
     this.#indexes ??= new Map()
     this.#indexes.set(name, index)
     this.#listen()
@@ -103,12 +133,15 @@ export class RangeInformer implements Informer {
     this.#handlers = withMember(this.#handlers, own)
     this.#listen()
     const written = existingWith !== undefined
-    // One object at a time: all of them decoded at once may not fit into memory.
-    for (const entry of existingWith?.length === 0 ? [] : this.#range.list(this.#prefix, { written }).entries) {
-      if (existingWith?.some((word) => entry.bytes.includes(word)) === false) continue
-      const object = hasMember(this.#handlers, own) ? this.#object(entry) : undefined
-      if (object !== undefined) own({ type: 'add', object })
-    }
+    // One object at a time: all of them decoded at once may not fit into memory. No work budget may end the loop, because
+    // the handler would never see the other objects.
+    runOutsideBudget(() => {
+      for (const entry of existingWith?.length === 0 ? [] : this.#range.list(this.#prefix, { written }).entries) {
+        if (existingWith?.some((word) => entry.bytes.includes(word)) === false) continue
+        const object = hasMember(this.#handlers, own) ? this.#object(entry) : undefined
+        if (object !== undefined) own({ type: 'add', object })
+      }
+    })
     return () => {
       this.#handlers = withoutMember(this.#handlers, own)
       if (this.#handlers !== undefined || this.#indexes !== undefined) return
@@ -125,6 +158,17 @@ export class RangeInformer implements Informer {
 
   #listen(): void {
     this.#stop ??= this.#hub.add((event) => this.#changed(event))
+  }
+
+  /** Charges the current work budget for an object that the caller may keep. */
+  #read(entry: Entry | undefined, isListed: boolean): KubeObject | undefined {
+    const budget = getCurrentBudget()
+    if (budget !== undefined && entry !== undefined) {
+      const isDecoded = entry.object !== undefined
+      budget.charge(READ_STEPS + (isListed && isDecoded ? entry.bytes.length / LISTED_BYTES_PER_STEP : 0), READS)
+      if (!isDecoded) budget.chargeInput(weighDecoded(entry.bytes), READS)
+    }
+    return this.#object(entry)
   }
 
   #object(entry: Entry | undefined): KubeObject | undefined {

@@ -30,7 +30,13 @@ export function registerQueueMetrics(registry: Registry, countDue: () => number)
     registry.histogram({ name: name(rest), help, buckets: DURATION_BUCKETS, ...shared })
   const waits = histogram('queue_duration_seconds', 'Seconds that a key waited in the queue.')
   const works = histogram('work_duration_seconds', 'Seconds that processing a key took.')
+  const exceeded = registry.counter({
+    name: 'tenantry_controller_budget_exceeded_total',
+    help: 'Reconciliations that exceeded their work budget. The object has a `WorkBudgetExceeded` event.',
+    labels: ['controller'],
+  })
   return {
+    exceededBudget: (controller) => exceeded.add([controller]),
     worked(_cluster, controller, waited, took, failed) {
       const labels = [controller]
       adds.add(labels)

@@ -11,7 +11,7 @@ import { matchesLabels, parseLabelSelector, type LabelSelector } from '../../mac
 import { isReason, getErrorMessage } from '../../machinery/status.ts'
 import { parseQuantity } from '../../machinery/quantity.ts'
 import { findCondition } from '../conditions.ts'
-import type { Controller, ControllerContext } from '../contract.ts'
+import type { Controller, ControllerContext, Subject } from '../contract.ts'
 import { discoverKind } from '../discovery.ts'
 import { keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Pod } from '../objects.ts'
@@ -24,6 +24,14 @@ import { limitReplicas, newHistory, recordRescale, type History } from './stabil
 import type { Tolerance } from './replica-calculator.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 import { setCondition, type Condition } from '../../machinery/conditions.ts'
+import { chargeWork, type Cost, chargeOutput } from '../../machinery/work-budget.ts'
+import { BoundedCache } from '../../machinery/bounded-cache.ts'
+import { listKeys, listSelected } from '../affected.ts'
+
+const METRICS: Cost = {
+  cause: 'evaluating its metrics and policies',
+  fix: 'use fewer of them, or a shorter selector in its target',
+}
 
 /** Milliseconds between metric queries. */
 const PERIOD = 15_000
@@ -33,6 +41,13 @@ const TOLERANCE = 0.1
 const ATTEMPTS = 5
 /** The queue key of the periodic tick. It cannot collide with an autoscaler's key. */
 const CLOCK = '/'
+
+/** Any number of autoscalers can name one target, and each keeps the text of its selector. */
+export const MAX_SELECTOR_BYTES = 4 << 10
+/** A parsed selector takes many times the memory of its text, so only this many characters stay parsed in a process. */
+const parsedSelectors = new BoundedCache<string, LabelSelector>(256 << 10)
+const parseSelector = (text: string): LabelSelector =>
+  parsedSelectors.get(text) ?? parsedSelectors.set(text, parseLabelSelector(text), text.length)
 
 export interface AutoscalerOptions {
   /** @default the metrics APIs of the cluster */
@@ -55,7 +70,7 @@ class AutoscalerController implements Controller {
   readonly #recorder: EventRecorder
   readonly #histories = new Map<string, History>()
   /** The last observed pod selector of each autoscaler's target. */
-  readonly #selectors = new Map<string, LabelSelector>()
+  readonly #selectors = new Map<string, string>()
   #ticking = false
 
   constructor(context: ControllerContext, options: AutoscalerOptions) {
@@ -65,6 +80,10 @@ class AutoscalerController implements Controller {
     this.#autoscalers = context.client.informer<Autoscaler>(workloads.horizontalpodautoscalers)
     const regarding = { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler' }
     this.#recorder = createRecorder(context, 'horizontal-pod-autoscaler', regarding)
+  }
+
+  findSubject(key: string): Subject | undefined {
+    return key === CLOCK ? undefined : { resource: workloads.horizontalpodautoscalers, key }
   }
 
   start(): void {
@@ -91,8 +110,8 @@ class AutoscalerController implements Controller {
     const pods = this.#client.informer<Pod>(resources.pods)
     if (!this.#autoscalers.synced || !pods.synced) await Promise.all([this.#autoscalers.ready(), pods.ready()])
     if (key === CLOCK) {
-      const all = this.#autoscalers.list()
-      for (const one of all) this.#context.enqueue(keyOf(one))
+      const all = listKeys(this.#autoscalers, '')
+      for (const one of all) this.#context.enqueue(one)
       if (all.length > 0) this.#tick()
       else this.#ticking = false
       return
@@ -205,7 +224,12 @@ class AutoscalerController implements Controller {
     const statuses: MetricStatus[] = []
     const failures: MetricError[] = []
     let best: Proposal | undefined
+    const containers = pods.reduce(
+      (sum, { spec }) => sum + spec.containers.length + (spec.initContainers?.length ?? 0),
+      0,
+    )
     for (const metric of metrics) {
+      chargeWork(4000 + 40 * containers, METRICS)
       try {
         const proposal = await proposeReplicas(metric, target, this.#readings)
         statuses.push(proposal.status)
@@ -246,19 +270,17 @@ class AutoscalerController implements Controller {
       const conditionMessage = "the HPA target's scale is missing a selector"
       return reject('InvalidSelector', 'SelectorRequired', 'selector is required', conditionMessage)
     }
+    chargeOutput(text, METRICS, MAX_SELECTOR_BYTES)
     let selector: LabelSelector
     try {
-      selector = parseLabelSelector(text)
+      selector = parseSelector(text)
     } catch (error) {
       const what = "couldn't convert selector into a corresponding internal selector object"
       return reject('InvalidSelector', 'InvalidSelector', `${what}: ${getErrorMessage(error)}`)
     }
-    this.#selectors.set(key, selector)
+    this.#selectors.set(key, text)
     const { namespace } = splitKey(key)
-    const pods = this.#client
-      .informer<Pod>(resources.pods)
-      .list(namespace)
-      .filter(({ metadata }) => matchesLabels(selector, metadata.labels))
+    const pods = listSelected(this.#client.informer<Pod>(resources.pods), namespace, selector)
     const rival = this.#rival(key, namespace, pods)
     if (rival !== undefined) {
       const both = [key, rival].map((one) => `{${splitKey(one).name} ${namespace}}`).toSorted()
@@ -269,8 +291,9 @@ class AutoscalerController implements Controller {
   }
 
   #rival(key: string, namespace: string, pods: readonly Pod[]): string | undefined {
-    for (const [other, selector] of this.#selectors) {
+    for (const [other, text] of this.#selectors) {
       if (other === key || !other.startsWith(`${namespace}/`)) continue
+      const selector = parseSelector(text)
       if (pods.some(({ metadata }) => matchesLabels(selector, metadata.labels))) return other
     }
     return undefined

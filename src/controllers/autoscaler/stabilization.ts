@@ -1,6 +1,9 @@
 /** Stabilization windows and scaling policies of an autoscaler. Pure except for the history that it updates. */
 import type { Autoscaler, ScalingRules } from './objects.ts'
 import { MAX_REPLICAS } from './replica-calculator.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
+
+const POLICIES: Cost = { cause: 'applying its scaling policies', fix: 'use fewer policies in spec.behavior' }
 
 interface Sample {
   readonly replicas: number
@@ -187,6 +190,7 @@ function furthest(
   now: number,
 ): number {
   if (selectPolicy === 'Disabled') return current
+  chargeWork(policies.length * (added.length + removed.length), POLICIES)
   const limits = policies.map(({ type, value, periodSeconds }) => {
     const since = now - periodSeconds * 1000
     const sum = (samples: readonly Sample[]): number =>

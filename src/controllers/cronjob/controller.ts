@@ -4,7 +4,7 @@ import { ignoreNotFound } from '../../client/errors.ts'
 import { isReason } from '../../machinery/status.ts'
 import { isZone } from '../../machinery/schedule/zone.ts'
 import type { ObjectReference } from '../../machinery/types/kinds.ts'
-import type { Controller, ControllerContext } from '../contract.ts'
+import type { Controller, ControllerContext, Subject } from '../contract.ts'
 import { finishedCondition, type Job } from '../job/objects.ts'
 import { controllerOf, controllerReference, keyOf, parseTime, sameValue, splitKey } from '../meta.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
@@ -32,6 +32,10 @@ class CronJobController implements Controller {
     this.#crons = context.client.informer<CronJob>(workloads.cronjobs)
     this.#jobs = context.client.informer<Job>(workloads.jobs)
     this.#recorder = createRecorder(context, 'cronjob-controller', { apiVersion: 'batch/v1', kind: 'CronJob' })
+  }
+
+  findSubject(key: string): Subject | undefined {
+    return { resource: workloads.cronjobs, key }
   }
 
   start(): void {
@@ -81,10 +85,11 @@ class CronJobController implements Controller {
   /** Records the Jobs that have finished or were deleted. */
   async #observe(cron: CronJob, jobs: readonly Job[]): Promise<CronJobStatus> {
     const status: CronJobStatus = { ...cron.status }
-    let active = status.active ?? []
+    const active = status.active ?? []
+    const left = new Set(active.map(({ uid }) => uid))
     for (const job of jobs) {
       const { name, uid } = job.metadata
-      const known = active.some((one) => one.uid === uid)
+      const known = left.has(uid)
       const finish = finishedCondition(job)
       if (finish === undefined) {
         if (!known) {
@@ -94,7 +99,7 @@ class CronJobController implements Controller {
         continue
       }
       if (known) {
-        active = active.filter((one) => one.uid !== uid)
+        left.delete(uid)
         const text = `Saw completed job: ${name}, condition: ${finish.type}`
         this.#recorder.event(cron, 'Normal', 'SawCompletedJob', text)
       }
@@ -103,14 +108,18 @@ class CronJobController implements Controller {
         status.lastSuccessfulTime = ended!
       }
     }
+    const cached = new Set(jobs.map(({ metadata }) => metadata.uid))
     for (const one of active) {
-      if (jobs.some((job) => job.metadata.uid === one.uid)) continue
+      if (cached.has(one.uid)) continue
       // The cache may lag behind a job that was just created.
       if ((await this.#find(cron, one.name!)) !== undefined) continue
       this.#recorder.event(cron, 'Normal', 'MissingJob', `Active job went missing: ${one.name}`)
-      active = active.filter((other) => other.uid !== one.uid)
+      left.delete(one.uid)
     }
-    return withActive(status, active)
+    return withActive(
+      status,
+      active.filter(({ uid }) => left.has(uid)),
+    )
   }
 
   /** Creates the Job that is due. `wait` is the delay in milliseconds until the next reconcile. */
@@ -204,7 +213,7 @@ class CronJobController implements Controller {
   /** Removes the oldest finished jobs beyond the limits. */
   async #tidy(cron: CronJob, jobs: readonly Job[], status: CronJobStatus): Promise<CronJobStatus> {
     const { successfulJobsHistoryLimit, failedJobsHistoryLimit } = cron.spec
-    let active = status.active ?? []
+    const deleted = new Set<string | undefined>()
     for (const [type, limit] of [
       ['Complete', successfulJobsHistoryLimit],
       ['Failed', failedJobsHistoryLimit],
@@ -217,10 +226,13 @@ class CronJobController implements Controller {
       for (const job of sorted.slice(0, finished.length - limit)) {
         if (job.metadata.deletionTimestamp !== undefined) continue
         await this.#delete(cron, job.metadata.name!)
-        active = active.filter((one) => one.uid !== job.metadata.uid)
+        deleted.add(job.metadata.uid)
       }
     }
-    return withActive(status, active)
+    return withActive(
+      status,
+      (status.active ?? []).filter(({ uid }) => !deleted.has(uid)),
+    )
   }
 
   async #delete(cron: CronJob, name: string): Promise<void> {

@@ -67,14 +67,28 @@ function mostRecent(
   if (now < second) return { earliest, time: first, missed: 0 }
   const interval = second - first
   const missed = Math.floor((now - first) / interval) + 1
-  // Most schedules are regular, so starting near the end of the missed period leaves only a few steps.
-  let time: number | undefined
-  let step = after(first + (missed - 2) * interval)
-  while (step !== undefined && step <= now) {
-    time = step
-    step = after(step)
-  }
+  const time = findLatest(after, first + (missed - 2) * interval, now)
   return { earliest, missed, ...(time === undefined ? {} : { time }) }
+}
+
+/** Returns the last due time in an interval. It bisects, because an irregular schedule can be due every minute for months. */
+function findLatest(after: (time: number) => number | undefined, from: number, until: number): number | undefined {
+  const findDue = (time: number): number | undefined => {
+    const next = after(time)
+    return next !== undefined && next <= until ? next : undefined
+  }
+  let latest = findDue(from)
+  // No due time lies between `high` and `until`.
+  let high = until
+  while (latest !== undefined) {
+    const next = findDue(latest)
+    if (next === undefined) break
+    const middle = (next + high) / 2
+    const later = findDue(middle)
+    if (later === undefined) high = middle
+    latest = later ?? next
+  }
+  return latest
 }
 
 function untilNext(cron: CronJob, schedule: Schedule, now: number): number {

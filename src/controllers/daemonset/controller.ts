@@ -3,9 +3,9 @@ import { NODES_LABEL, OWN_NODES } from '../../apiserver/mixed-nodes.ts'
 import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
-import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
+import { labelSelectorOf } from '../../machinery/selector/labels.ts'
 import { claimObjects } from '../adoption.ts'
-import type { Controller, ControllerContext } from '../contract.ts'
+import type { Controller, ControllerContext, Subject } from '../contract.ts'
 import { Expectations } from '../expectations.ts'
 import { findRevisionsToPrune, REVISION_HASH, RevisionHistory, type Revision } from '../history.ts'
 import { controllerOf, controllerReference, keyOf, label, sameValue, splitKey } from '../meta.ts'
@@ -17,6 +17,7 @@ import { workloads } from '../resources.ts'
 import { rollingUpdate, statusOf, planPodChanges, type Step } from './decision.ts'
 import type { DaemonSet, DaemonSetStatus } from './objects.ts'
 import { groupByNode, daemonPod, nodeOf, placementOn } from './pods.ts'
+import { enqueueFound, indexSelectors } from '../affected.ts'
 
 /** Maximum pods created or deleted per reconcile. */
 const BURST = 250
@@ -55,8 +56,13 @@ class DaemonSetController implements Controller {
     this.#recorder = createRecorder(context, 'daemonset-controller', { apiVersion: 'apps/v1', kind: 'DaemonSet' })
   }
 
+  findSubject(key: string): Subject | undefined {
+    return { resource: workloads.daemonsets, key }
+  }
+
   start(): void {
     indexPods(this.#pods)
+    const enqueueAdopters = indexSelectors(this.#context, this.#sets, (set) => labelSelectorOf(set.spec.selector))
     this.#history.start((key) => this.#context.enqueue(key))
     this.#sets.onEvent(({ type, object }) => {
       if (type === 'delete') this.#forget(keyOf(object))
@@ -64,12 +70,9 @@ class DaemonSetController implements Controller {
     })
     this.#nodes.onEvent((event) => {
       if (event.type === 'update' && !changesPlacement(event.old, event.object)) return
-      for (const set of this.#sets.list()) {
-        const before = event.type === 'update' ? placementOn(event.old, set) : undefined
-        if (!sameValue(before, placementOn(event.object, set)) || event.type !== 'update') {
-          this.#context.enqueue(keyOf(set))
-        }
-      }
+      const isAffected = (set: DaemonSet): boolean =>
+        event.type !== 'update' || !sameValue(placementOn(event.old, set), placementOn(event.object, set))
+      enqueueFound(this.#context, this.#sets, '', () => this.#sets.list().filter(isAffected))
     })
     this.#pods.onEvent((event) => {
       const pod = event.object
@@ -77,7 +80,7 @@ class DaemonSetController implements Controller {
       const before = event.type === 'update' ? this.#ownerKey(event.old) : undefined
       if (before !== undefined && before !== key) this.#context.enqueue(before)
       if (key === undefined) {
-        if (controllerOf(pod) === undefined && event.type !== 'delete') this.#enqueueAdopters(pod)
+        if (controllerOf(pod) === undefined && event.type !== 'delete') enqueueAdopters(pod)
         return
       }
       if (event.type === 'add') this.#expectations.creationObserved(key)
@@ -93,13 +96,6 @@ class DaemonSetController implements Controller {
     if (owner?.kind !== 'DaemonSet' || !owner.apiVersion.startsWith('apps/')) return undefined
     const set = this.#sets.get(pod.metadata.namespace!, owner.name)
     return set?.metadata.uid === owner.uid ? keyOf(set) : undefined
-  }
-
-  #enqueueAdopters(pod: Pod): void {
-    if (pod.metadata.labels === undefined) return
-    for (const set of this.#sets.list(pod.metadata.namespace!)) {
-      if (matchesLabels(labelSelectorOf(set.spec.selector), pod.metadata.labels)) this.#context.enqueue(keyOf(set))
-    }
   }
 
   #forget(key: string): void {

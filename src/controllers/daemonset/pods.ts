@@ -4,8 +4,9 @@ import { REVISION_HASH } from '../history.ts'
 import { annotation, controllerReference, label, parseTime } from '../meta.ts'
 import type { Node, NodeSelectorTerm, Pod, PodSpec, Toleration } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
-import { findUntoleratedTaint, selectsNode, tolerates } from '../scheduler/node-affinity.ts'
+import { findUntoleratedTaint, selectsNode, tolerates, TOLERATIONS } from '../scheduler/node-affinity.ts'
 import type { DaemonSet } from './objects.ts'
+import { chargeWork } from '../../machinery/work-budget.ts'
 
 const GENERATION_LABEL = 'pod-template-generation'
 const GENERATION_ANNOTATION = 'deprecated.daemonset.template.generation'
@@ -24,6 +25,7 @@ const TOLERATED: readonly (readonly [key: string, effect: string])[] = [
 /** The DaemonSet's own tolerations and the default tolerations of all DaemonSet pods. */
 export function daemonTolerations({ tolerations = [], hostNetwork }: PodSpec): Toleration[] {
   const wanted = [...TOLERATED, ...(hostNetwork === true ? [['network-unavailable', 'NoSchedule'] as const] : [])]
+  chargeWork(20 + 2 * tolerations.length, TOLERATIONS)
   const out = [...tolerations]
   for (const [name, effect] of wanted) {
     const key = `node.kubernetes.io/${name}`

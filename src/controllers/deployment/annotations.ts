@@ -62,9 +62,10 @@ export function annotationsOf(set: ReplicaSet): StringMap {
 
 function history(before: string, revision: string): string {
   if (before === '') return revision
-  const revisions = [...before.split(','), revision]
-  while (revisions.length > 1 && revisions.join(',').length > MAX_HISTORY) revisions.shift()
-  return revisions.join(',')
+  const all = `${before},${revision}`
+  if (all.length <= MAX_HISTORY) return all
+  const comma = all.indexOf(',', all.length - MAX_HISTORY - 1)
+  return comma < 0 ? revision : all.slice(comma + 1)
 }
 
 /** `__proto__` is a key like any other. */

@@ -1,10 +1,10 @@
 /** The Deployment controller: rolls out a new pod template through ReplicaSets. */
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
-import { isEverything, labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
+import { isEverything, labelSelectorOf } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
 import { claimObjects } from '../adoption.ts'
-import type { Controller, ControllerContext } from '../contract.ts'
+import type { Controller, ControllerContext, Subject } from '../contract.ts'
 import { controllerOf, controllerReference, keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Deployment, DeploymentStatus, Pod, ReplicaSet } from '../objects.ts'
 import { indexPods } from '../pods.ts'
@@ -12,6 +12,7 @@ import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { indexSets, ORPHAN_SETS, SETS_BY_CONTROLLER } from '../replicaset/controller.ts'
 import { isRolling } from './replica-math.ts'
 import { Rollout } from './rollout.ts'
+import { indexSelectors } from '../affected.ts'
 
 export function deploymentController(context: ControllerContext): Controller {
   return new DeploymentController(context)
@@ -24,13 +25,19 @@ class DeploymentController implements Controller {
   readonly #sets: Informer<ReplicaSet>
   readonly #pods: Informer<Pod>
   readonly #recorder: EventRecorder
+  readonly #enqueueAdopters: (set: ReplicaSet) => void
 
   constructor(context: ControllerContext) {
     this.#context = context
     this.#deployments = context.client.informer<Deployment>(resources.deployments)
     this.#sets = context.client.informer<ReplicaSet>(resources.replicasets)
     this.#pods = context.client.informer<Pod>(resources.pods)
+    this.#enqueueAdopters = indexSelectors(context, this.#deployments, ({ spec }) => labelSelectorOf(spec.selector))
     this.#recorder = createRecorder(context, 'deployment-controller', { apiVersion: 'apps/v1', kind: 'Deployment' })
+  }
+
+  findSubject(key: string): Subject | undefined {
+    return { resource: resources.deployments, key }
   }
 
   start(): void {
@@ -62,12 +69,7 @@ class DeploymentController implements Controller {
       if (owner !== undefined) this.#context.enqueue(keyOf(owner))
       return
     }
-    for (const deployment of this.#deployments.list(set.metadata.namespace!)) {
-      const selector = labelSelectorOf(deployment.spec.selector)
-      if (!isEverything(selector) && matchesLabels(selector, set.metadata.labels)) {
-        this.#context.enqueue(keyOf(deployment))
-      }
-    }
+    this.#enqueueAdopters(set)
   }
 
   #ownerOf(set: ReplicaSet): Deployment | undefined {

@@ -3,6 +3,7 @@ import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound, isTerminating } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import { findCondition, withCondition } from '../conditions.ts'
 import type { ControllerContext } from '../contract.ts'
 import { annotation, controllerOf, controllerReference, keyOf, sameValue } from '../meta.ts'
@@ -37,6 +38,11 @@ import {
   rolloutStatus,
   type Sets,
 } from './status.ts'
+
+const TEMPLATES: Cost = {
+  cause: 'comparing its template with those of its ReplicaSets',
+  fix: 'use fewer labels, or delete old ReplicaSets',
+}
 
 const MAX_NAME_LENGTH = 253
 
@@ -314,7 +320,10 @@ export class Rollout {
       namespace: this.#namespace,
     })
     if (set === this.#newSet) this.#newSet = written
-    else this.#old = this.#old.map((one) => (one === set ? written : one))
+    else {
+      chargeWork(this.#old.length, TEMPLATES)
+      this.#old = this.#old.map((one) => (one === set ? written : one))
+    }
   }
 
   async #cleanUp(): Promise<void> {
@@ -369,6 +378,7 @@ export function sameTemplate(a: PodTemplate, b: PodTemplate): boolean {
 
 function withoutHash(template: PodTemplate): unknown {
   const labels = Object.entries(template.metadata?.labels ?? {}).filter(([key]) => key !== HASH_LABEL)
+  chargeWork(40 * labels.length, TEMPLATES)
   labels.sort(([one], [other]) => (one < other ? -1 : 1))
   return { ...template, metadata: { ...template.metadata, labels } }
 }

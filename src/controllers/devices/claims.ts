@@ -10,6 +10,7 @@ import { controllerOf, controllerReference, keyOf, splitKey } from '../meta.ts'
 import type { Pod, PodResourceClaim } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
 import { createRecorder } from '../recorder.ts'
+import { enqueueFound } from '../affected.ts'
 
 const { pods: POD, resourceclaims, resourceclaimtemplates } = resources
 /** Identifies the pod's claim entry that a ResourceClaim was created for. */
@@ -28,15 +29,16 @@ export function deviceClaims(context: ControllerContext): Controller {
   const recorder = createRecorder(context, 'resource_claim', { apiVersion: 'v1', kind: 'Pod' })
   return {
     name: 'resource-claim',
+    findSubject: (key) => ({ resource: POD, key }),
     start() {
       pods.onEvent(({ type, object }) => {
         if (type !== 'delete' && templatedBy(object).length > 0) context.enqueue(keyOf(object))
       })
       templates.onEvent(({ type, object }) => {
         if (type !== 'add') return
-        for (const pod of pods.list(object.metadata.namespace!))
-          if (templatedBy(pod).some((one) => one.resourceClaimTemplateName === object.metadata.name))
-            context.enqueue(keyOf(pod))
+        const { namespace = '', name } = object.metadata
+        const isUser = (pod: Pod): boolean => templatedBy(pod).some((one) => one.resourceClaimTemplateName === name)
+        enqueueFound(context, pods, namespace, () => pods.list(namespace, JSON.stringify(name)).filter(isUser))
       })
     },
     async reconcile(key) {
@@ -44,8 +46,8 @@ export function deviceClaims(context: ControllerContext): Controller {
       const { namespace, name } = splitKey(key)
       const pod = pods.get(namespace, name)
       if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return
-      const known = pod.status?.resourceClaimStatuses ?? []
-      const missing = templatedBy(pod).filter((one) => !known.some(({ name: of }) => of === one.name))
+      const known = new Set(pod.status?.resourceClaimStatuses?.map((one) => one.name))
+      const missing = templatedBy(pod).filter((one) => !known.has(one.name))
       if (missing.length === 0 && !isTerminal(pod)) return
       // Read from the API server, because a stale cache would cause a duplicate claim.
       const own = (await client.list(resourceclaims, { namespace })).items.filter(
@@ -56,9 +58,9 @@ export function deviceClaims(context: ControllerContext): Controller {
         return
       }
       const created: { name: string; resourceClaimName: string }[] = []
+      const byEntry = Map.groupBy(own, ({ metadata }) => metadata.annotations?.[MARK])
       for (const one of missing) {
-        const there =
-          own.find(({ metadata }) => metadata.annotations?.[MARK] === one.name) ?? (await createClaim(pod, one))
+        const there = byEntry.get(one.name)?.[0] ?? (await createClaim(pod, one))
         if (there !== undefined) created.push({ name: one.name, resourceClaimName: there.metadata.name! })
       }
       if (created.length === 0) return

@@ -1,7 +1,7 @@
 /** The disruption controller: keeps the status of PodDisruptionBudgets, from which evictions are allowed. */
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
-import { labelSelectorOf, matchesLabels, nothing, type LabelSelector } from '../../machinery/selector/labels.ts'
+import { labelSelectorOf, nothing, type LabelSelector, SelectorError } from '../../machinery/selector/labels.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Pod } from '../objects.ts'
@@ -19,6 +19,7 @@ import {
   type BudgetStatus,
 } from './budget.ts'
 import { expectedScale } from './scale.ts'
+import { indexSelectors, listSelected } from '../affected.ts'
 
 /** Keys: `budget/<namespace>/<name>`, `stale/<namespace>/<pod>`. */
 export function disruptionController(context: ControllerContext): Controller {
@@ -32,7 +33,12 @@ export function disruptionController(context: ControllerContext): Controller {
 
   return {
     name: 'disruption',
+    findSubject: (key) => ({
+      resource: key.startsWith('stale/') ? resources.pods : resources.poddisruptionbudgets,
+      key: key.slice(key.indexOf('/') + 1),
+    }),
     start() {
+      const enqueueFor = indexSelectors(context, budgets, selectorOf, (key) => context.enqueue(`budget/${key}`))
       budgets.onEvent(({ type, object }) => {
         if (type !== 'delete') context.enqueue(`budget/${keyOf(object)}`)
       })
@@ -57,16 +63,8 @@ export function disruptionController(context: ControllerContext): Controller {
     },
   }
 
-  function enqueueFor(pod: Pod): void {
-    for (const budget of budgets.list(pod.metadata.namespace!)) {
-      if (matchesLabels(selectorOf(budget), pod.metadata.labels)) context.enqueue(`budget/${keyOf(budget)}`)
-    }
-  }
-
   async function keep(key: string, budget: Budget): Promise<void> {
-    const { namespace } = budget.metadata
-    const selector = selectorOf(budget)
-    const selected = pods.list(namespace).filter((pod) => matchesLabels(selector, pod.metadata.labels))
+    const selected = listSelected(pods, budget.metadata.namespace!, selectorOf(budget))
     if (selected.length === 0) recorder.event(budget, 'Normal', 'NoPods', 'No matching pods found')
     const now = context.now()
     let scale = 0
@@ -127,7 +125,8 @@ export function disruptionController(context: ControllerContext): Controller {
 function selectorOf(budget: Budget): LabelSelector {
   try {
     return labelSelectorOf(budget.spec?.selector)
-  } catch {
+  } catch (error) {
+    if (!(error instanceof SelectorError)) throw error
     return nothing
   }
 }

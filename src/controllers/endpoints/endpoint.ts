@@ -1,7 +1,10 @@
 /** Computes endpoints from a Service and its pods. Pure. */
 import type { StringMap } from '../../machinery/object.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import type { Container, Pod, Service, ServicePort } from '../objects.ts'
 import { isReady } from '../pods.ts'
+
+const ENDPOINTS: Cost = { cause: 'computing its endpoints', fix: 'use fewer ports and labels, or select fewer pods' }
 
 export type AddressType = 'IPv4' | 'IPv6'
 
@@ -35,6 +38,7 @@ export function selectsPods(service: Service): boolean {
 /** The labels of a Service, with the controller-owned labels replaced. */
 export function labelsFrom(service: Service, own: StringMap): StringMap {
   const out: StringMap = { ...service.metadata.labels, ...own }
+  chargeWork(40 * Object.keys(out).length, ENDPOINTS)
   if (isHeadless(service)) out[HEADLESS] = ''
   else delete out[HEADLESS]
   return out
@@ -104,6 +108,7 @@ function hasHostname(service: Service, pod: Pod): boolean {
 /** Resolves the Service's ports for this pod. Ports that the pod lacks are omitted. */
 export function portsOf(service: Service, pod: Pod): EndpointPort[] {
   return (service.spec.ports ?? []).flatMap((port) => {
+    chargeWork(60 + (port.appProtocol?.length ?? 0) / 4, ENDPOINTS)
     const found = findPort(pod, port)
     if (found === undefined) return []
     const out: EndpointPort = { name: port.name ?? '', port: found, protocol: port.protocol ?? 'TCP' }
@@ -116,8 +121,10 @@ export function portsOf(service: Service, pod: Pod): EndpointPort[] {
 export function findPort(pod: Pod, { port, targetPort, protocol }: ServicePort): number | undefined {
   if (targetPort === undefined || targetPort === 0 || targetPort === '') return port
   if (typeof targetPort === 'number') return targetPort
+  chargeWork(pod.spec.containers.length + (pod.spec.initContainers?.length ?? 0), ENDPOINTS)
   const sidecars = (pod.spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   for (const container of [...pod.spec.containers, ...sidecars] satisfies Container[]) {
+    chargeWork((container.ports?.length ?? 0) / 2, ENDPOINTS)
     for (const one of container.ports ?? []) {
       if (one.name === targetPort && (one.protocol ?? 'TCP') === (protocol ?? 'TCP')) return one.containerPort
     }

@@ -23,6 +23,7 @@ export function endpointsController(context: ControllerContext): Controller {
   let source: ServiceSource
   return {
     name: 'endpoints',
+    findSubject: (key) => ({ resource: resources.services, key }),
     start() {
       source = watchServices(context)
       endpoints.onEvent((event) => {

@@ -3,6 +3,7 @@ import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
 import type { ControllerContext } from '../contract.ts'
 import { Expectations } from '../expectations.ts'
 import { controllerOf, label, splitKey } from '../meta.ts'
@@ -53,22 +54,25 @@ export class ManagedSlices<T extends KubeObject> {
     this.#expectations.forget(key)
   }
 
-  /** One failed create does not block the others. */
+  /** One failed create does not block the others, unless the store or a quota has rejected it. */
   async write(key: string, planned: Changes<T>): Promise<void> {
     const changes = reuseSlices(planned)
     const { client } = this.#context
     const { namespace } = splitKey(key)
     this.#expectations.expectCreations(key, changes.create.length)
     let failure: { error: unknown } | undefined
+    let isFull = false
     for (const slice of changes.create) {
       let created = false
       try {
-        await createUnlessTerminating(async () => {
-          await client.create(resources.endpointslices, slice, { namespace })
-          created = true
-        })
+        if (!isFull)
+          await createUnlessTerminating(async () => {
+            await client.create(resources.endpointslices, slice, { namespace })
+            created = true
+          })
       } catch (error) {
         failure ??= { error }
+        isFull = isReason(error, 'Forbidden')
       }
       if (!created) this.#expectations.creationObserved(key)
     }

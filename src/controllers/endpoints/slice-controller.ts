@@ -8,6 +8,7 @@ import { selectsPods } from './endpoint.ts'
 import { ManagedSlices } from './managed-slices.ts'
 import { type EndpointSlice, MANAGER, sliceChanges } from './slices.ts'
 import { podsOf, type ServiceSource, watchServices } from './watch.ts'
+import { enqueueFound } from '../affected.ts'
 
 const ZONE = 'topology.kubernetes.io/zone'
 
@@ -21,6 +22,7 @@ export function endpointSliceController(context: ControllerContext, mixed = fals
   let source: ServiceSource
   return {
     name: 'endpointslice',
+    findSubject: (key) => ({ resource: resources.services, key }),
     start() {
       source = watchServices(context)
       slices.start()
@@ -28,9 +30,7 @@ export function endpointSliceController(context: ControllerContext, mixed = fals
         if (event.type === 'delete' || !source.services.synced) return
         const before = event.type === 'update' ? label(event.old, ZONE) : undefined
         if (label(event.object, ZONE) === before) return
-        for (const service of source.services.list()) {
-          context.enqueue(`${service.metadata.namespace!}/${service.metadata.name!}`)
-        }
+        enqueueFound(context, source.services, '', () => source.services.list())
       })
     },
     async reconcile(key) {

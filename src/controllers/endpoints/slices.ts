@@ -102,7 +102,8 @@ function changeType(
   for (const slice of existing) {
     const key = groupKey(slice.ports ?? [], slice.metadata.labels?.[NODES_LABEL] === HOST_SLICE_LABELS[NODES_LABEL])
     if (!isOwned(slice, service) || !groups.has(key)) unwanted.push(slice)
-    else byPorts.set(key, [...(byPorts.get(key) ?? []), slice])
+    else if (byPorts.has(key)) byPorts.get(key)!.push(slice)
+    else byPorts.set(key, [slice])
   }
   for (const [key, group] of groups) changeGroup(service, group, byPorts.get(key) ?? [], type, changes)
   if (groups.size === 0) {

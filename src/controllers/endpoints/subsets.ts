@@ -36,6 +36,7 @@ export function subsetsOf(service: Service, pods: readonly Pod[]): { subsets: Su
   for (const ready of [true, false]) {
     for (const pod of pods) {
       if (!isEndpoint(pod, publishAll) || (publishAll || isReady(pod)) !== ready) continue
+      if (count > CAPACITY) break
       const address = addressOf(service, pod)
       const ports = portsOf(service, pod)
       if (address === undefined || (ports.length === 0 && !headlessWithoutPorts)) continue

@@ -1,12 +1,13 @@
 /** Finds the Services that a pod change affects. */
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
-import { labelSelectorFromMap, matchesLabels } from '../../machinery/selector/labels.ts'
+import { labelSelectorFromMap, isEverything, nothing, type LabelSelector } from '../../machinery/selector/labels.ts'
 import type { ControllerContext } from '../contract.ts'
 import { keyOf, sameValue } from '../meta.ts'
 import type { Pod, Service } from '../objects.ts'
 import { isReady } from '../pods.ts'
 import { selectsPods } from './endpoint.ts'
+import { indexSelectors, listSelected } from '../affected.ts'
 
 /** Milliseconds for which pod changes are batched before a Service is reconciled. */
 const GATHER = 20
@@ -20,11 +21,7 @@ export interface ServiceSource {
 export function watchServices(context: ControllerContext): ServiceSource {
   const services = context.client.informer<Service>(resources.services)
   const pods = context.client.informer<Pod>(resources.pods)
-  const enqueue = (pod: Pod): void => {
-    for (const service of services.list(pod.metadata.namespace!)) {
-      if (selects(service, pod)) context.enqueue(keyOf(service), GATHER)
-    }
-  }
+  const enqueue = indexSelectors(context, services, getSelector, (key) => context.enqueue(key, GATHER))
   services.onEvent(({ object }) => context.enqueue(keyOf(object)))
   pods.onEvent((event) => {
     if (event.type !== 'update') return enqueue(event.object)
@@ -39,17 +36,14 @@ export function watchServices(context: ControllerContext): ServiceSource {
 /** The pods that a service selects. */
 export function podsOf(service: Service, pods: Informer<Pod>): Pod[] {
   const selector = labelSelectorFromMap(service.spec.selector)
-  return pods
-    .list(service.metadata.namespace!)
-    .filter((pod) => matchesLabels(selector, pod.metadata.labels))
-    .toSorted((a, b) => (a.metadata.name! < b.metadata.name! ? -1 : 1))
+  return listSelected(pods, service.metadata.namespace!, selector).toSorted((a, b) =>
+    a.metadata.name! < b.metadata.name! ? -1 : 1,
+  )
 }
 
-function selects(service: Service, pod: Pod): boolean {
-  if (!selectsPods(service)) return false
-  const labels = pod.metadata.labels ?? {}
-  const wanted = Object.entries(service.spec.selector!)
-  return wanted.length > 0 && wanted.every(([key, value]) => Object.hasOwn(labels, key) && labels[key] === value)
+function getSelector(service: Service): LabelSelector {
+  const selector = labelSelectorFromMap(service.spec.selector)
+  return selectsPods(service) && !isEverything(selector) ? selector : nothing
 }
 
 function concerns(old: Pod, pod: Pod): boolean {

@@ -24,15 +24,24 @@ export function taintEvictionController(context: ControllerContext): Controller 
   const recorder = createRecorder(context, 'taint-eviction-controller', { apiVersion: 'v1', kind: 'Pod' })
   /** Since when each pod has tolerated its taints, by uid. Only pods with a time-limited toleration are listed. */
   const since = new Map<string, number>()
+  /** The nodes with taints that evict, so that the event of a pod reads no node. */
+  const tainted = new Set<string>()
 
   return {
     name: 'taint-eviction',
+    findSubject: (key) => ({
+      resource: key.startsWith('node/') ? resources.nodes : resources.pods,
+      key: key.slice(key.indexOf('/') + 1),
+    }),
     start() {
       indexByNode(pods)
       nodes.onEvent((event) => {
-        if (event.type === 'delete') return
+        const name = event.object.metadata.name!
+        const taints = event.type === 'delete' ? [] : noExecuteTaints(event.object)
+        if (taints.length === 0) tainted.delete(name)
+        else tainted.add(name)
         const before = event.type === 'update' ? noExecuteTaints(event.old) : []
-        if (!sameValue(before, noExecuteTaints(event.object))) context.enqueue(`node/${event.object.metadata.name!}`)
+        if (!sameValue(before, taints)) context.enqueue(`node/${name}`)
       })
       pods.onEvent((event) => {
         const pod = event.object
@@ -41,7 +50,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
           return
         }
         const { nodeName, tolerations } = pod.spec
-        if (nodeName === undefined || noExecuteTaints(nodes.get('', nodeName)).length === 0) return
+        if (nodeName === undefined || !tainted.has(nodeName)) return
         const old = event.type === 'update' ? event.old.spec : undefined
         if (old?.nodeName === nodeName && sameValue(old.tolerations, tolerations)) return
         context.enqueue(`pod/${keyOf(pod)}`)

@@ -10,8 +10,14 @@ export function formatHostTaints(taints: readonly Taint[]): string {
   return taints.map(text).sort().join()
 }
 
-export function isHostTaint({ metadata }: Node, taint: Taint): boolean {
-  return metadata.annotations?.[HOST_TAINTS_ANNOTATION]?.split(',').includes(text(taint)) === true
+/** Each taint of a node is looked up, so its annotation is split only once. */
+const parsed = new WeakMap<Node, ReadonlySet<string>>()
+
+export function isHostTaint(node: Node, taint: Taint): boolean {
+  let hostTaints = parsed.get(node)
+  if (hostTaints === undefined)
+    parsed.set(node, (hostTaints = new Set(node.metadata.annotations?.[HOST_TAINTS_ANNOTATION]?.split(','))))
+  return hostTaints.has(text(taint))
 }
 
 /** Returns the other taints of a node. */

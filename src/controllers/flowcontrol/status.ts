@@ -5,6 +5,8 @@ import type { Condition } from '../../machinery/conditions.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { enqueueFound } from '../affected.ts'
+import { splitKey } from '../meta.ts'
 
 const group = 'flowcontrol.apiserver.k8s.io'
 export const SCHEMAS: Resource = {
@@ -54,15 +56,16 @@ export function flowSchemaStatusController(context: ControllerContext): Controll
   }
   return {
     name: 'flow-schema-status',
+    findSubject: (key) => ({ resource: SCHEMAS, key }),
     start() {
       schemas.onEvent(({ type, object }) => {
         if (type !== 'delete' && !isBootstrap(object)) context.enqueue(object.metadata.name!)
       })
       levels.onEvent(({ type, object }) => {
         if (type === 'update' || (type === 'add' && isBootstrap(object))) return
-        for (const schema of schemas.list())
-          if (schema.spec.priorityLevelConfiguration.name === object.metadata.name)
-            context.enqueue(schema.metadata.name!)
+        const isUser = ({ spec }: FlowSchema): boolean => spec.priorityLevelConfiguration.name === object.metadata.name
+        const enqueue = (key: string): void => context.enqueue(splitKey(key).name)
+        enqueueFound(context, schemas, '', () => schemas.list().filter(isUser), enqueue)
       })
     },
     async reconcile(name) {

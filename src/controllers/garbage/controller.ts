@@ -4,8 +4,9 @@ import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
+import { runOutsideBudget } from '../../machinery/work-budget.ts'
 import { forEachLimited } from '../batches.ts'
-import type { Controller, ControllerContext, ControllerFactory } from '../contract.ts'
+import type { Controller, ControllerContext, ControllerFactory, Subject } from '../contract.ts'
 import type { AggregatedResources, DiscoveredResource } from '../discovery.ts'
 import { createRecorder } from '../recorder.ts'
 import { decide, type OwnerState } from './decision.ts'
@@ -15,6 +16,8 @@ import { FOREGROUND, type Item, ORPHAN, OwnerGraph, type Work } from './graph.ts
 /** Maximum number of owners that are cached as absent. */
 const REMEMBERED = 1000
 const REFRESH = 'refresh'
+/** An event concerns all dependents of an object, so its handler looks up only this many owners of each. */
+const MAX_OWNERS_IN_HANDLER = 4
 
 export interface GarbageCollectorOptions {
   /** The cluster's resources other than custom resources. @default read from discovery */
@@ -56,6 +59,11 @@ class GarbageCollector implements Controller {
     options.aggregated?.onChange(() => this.#context.enqueue(REFRESH, 20))
   }
 
+  findSubject(key: string): Subject | undefined {
+    const item = this.#graph.get(key.slice(key.indexOf('/') + 1))
+    return item && { resource: item.resource, key: `${item.namespace}/${item.name}` }
+  }
+
   start(): void {
     this.#context.enqueue(REFRESH)
     this.#context.client.informer(resources.customresourcedefinitions).onEvent(() => {
@@ -78,7 +86,8 @@ class GarbageCollector implements Controller {
   }
 
   async #refresh(): Promise<void> {
-    await this.#feed.refresh(this.#context.signal)
+    // Every object depends on this step, which reads each CRD once.
+    await runOutsideBudget(() => this.#feed.refresh(this.#context.signal))
     this.#ready = true
     for (const key of this.#early) this.#context.enqueue(key)
     this.#early.clear()
@@ -87,7 +96,10 @@ class GarbageCollector implements Controller {
   }
 
   #enqueue({ check, orphan }: Work): void {
-    for (const uid of check) if (!this.#isFine(uid)) this.#context.enqueue(`check/${uid}`)
+    for (const uid of check) {
+      const hasManyOwners = (this.#graph.get(uid)?.owners.length ?? 0) > MAX_OWNERS_IN_HANDLER
+      if (hasManyOwners || !this.#isFine(uid)) this.#context.enqueue(`check/${uid}`)
+    }
     for (const uid of orphan) this.#context.enqueue(`orphan/${uid}`)
   }
 

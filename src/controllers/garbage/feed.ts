@@ -35,6 +35,7 @@ export class ObjectFeed {
   readonly #kinds = new Map<string, Resource>()
   readonly #builtin: readonly DiscoveredResource[] | undefined
   readonly #aggregated: AggregatedResources | undefined
+  #customByRevision: ReadonlyMap<number, Resource[]> | undefined
 
   /** `builtin` lists the cluster's resources other than custom resources. If absent, discovery is used. */
   constructor(
@@ -53,7 +54,7 @@ export class ObjectFeed {
     const builtin = this.#builtin ?? (await discover(this.#client, signal)).resources
     const crds = this.#client.informer(known.customresourcedefinitions)
     await crds.ready()
-    const custom = crds.list().flatMap((crd) => customResource(crd))
+    const custom = this.#listCustom(crds)
     const wanted = new Map<string, Resource>()
     const remote = (this.#aggregated?.served() ?? []).filter((one) => isCollectable(one)).slice(0, MOST_REMOTE)
     for (const resource of [...builtin.filter((one) => isCollectable(one)), ...custom, ...remote]) {
@@ -73,12 +74,23 @@ export class ObjectFeed {
     for (const [key, resource] of wanted) {
       this.#kinds.set(kindKey(resource), resource)
       if (this.#sources.has(key)) continue
-      const from = custom.includes(resource) ? 'custom' : remote.includes(resource as never) ? 'remote' : 'builtin'
+      const from = custom.has(resource) ? 'custom' : remote.includes(resource as never) ? 'remote' : 'builtin'
       this.#subscribe(key, resource, from)
     }
     // An unresponsive extension API server must not block garbage collection.
     const own = [...this.#sources.values()].filter(({ from }) => from !== 'remote')
     await Promise.all(own.map(({ informer }) => informer.ready()))
+  }
+
+  /** Decodes only the CRDs that have changed, and one at a time: all of them at once may not fit into memory. */
+  #listCustom(crds: Informer): Set<Resource> {
+    const states = crds.states?.()
+    if (states === undefined) return new Set(crds.list().flatMap((crd) => customResource(crd)))
+    const before = this.#customByRevision
+    this.#customByRevision = new Map(
+      states.map((state) => [state.revision, before?.get(state.revision) ?? customResource(state.read()!)]),
+    )
+    return new Set([...this.#customByRevision.values()].flat())
   }
 
   /** The resource of the kind that an owner reference names; `undefined` if that kind is not served. */

@@ -1,6 +1,12 @@
 /** The owner graph, by uid. Pure. It holds only objects that have owners or whose deletion affects other objects. */
 import type { Resource } from '../../client/contract.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
+
+const OWNERS: Cost = {
+  cause: 'reading the owner references of its dependents',
+  fix: 'give the dependents fewer owners',
+}
 
 export const FOREGROUND = 'foregroundDeletion'
 export const ORPHAN = 'orphan'
@@ -45,9 +51,10 @@ export class OwnerGraph {
 
   /** Dependents that the foreground deletion of their owner waits for. */
   blocking(uid: string): Item[] {
-    return this.dependents(uid).filter(({ owners }) =>
-      owners.some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true),
-    )
+    return this.dependents(uid).filter(({ owners }) => {
+      chargeWork(owners.length, OWNERS)
+      return owners.some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true)
+    })
   }
 
   /** All items of a resource. */

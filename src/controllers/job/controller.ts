@@ -5,12 +5,12 @@ import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { Condition } from '../../machinery/conditions.ts'
-import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
+import { labelSelectorOf } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
 import { forEachLimited } from '../batches.ts'
 import { claimObjects } from '../adoption.ts'
 import { findCondition } from '../conditions.ts'
-import type { Controller, ControllerContext } from '../contract.ts'
+import type { Controller, ControllerContext, Subject } from '../contract.ts'
 import { Expectations } from '../expectations.ts'
 import { controllerOf, controllerReference, keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Pod } from '../objects.ts'
@@ -34,6 +34,7 @@ import { jobPod } from './template.ts'
 import { buildTerminalStatus, countFinalizedPods, track } from './tracking.ts'
 import { jobCondition, summarizeJob, type JobSummary } from './summary.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { indexSelectors } from '../affected.ts'
 
 const POD_KEY = 'pod:'
 const NONE: ReadonlySet<string> = new Set()
@@ -70,8 +71,15 @@ class JobController implements Controller {
     this.#recorder = createRecorder(context, 'job-controller', { apiVersion: 'batch/v1', kind: 'Job' })
   }
 
+  findSubject(key: string): Subject | undefined {
+    return key.startsWith(POD_KEY)
+      ? { resource: resources.pods, key: key.slice(POD_KEY.length) }
+      : { resource: workloads.jobs, key }
+  }
+
   start(): void {
     indexPods(this.#pods)
+    const enqueueAdopters = indexSelectors(this.#context, this.#jobs, (job) => labelSelectorOf(job.spec.selector))
     this.#jobs.onEvent(({ type, object }) => {
       if (type !== 'delete') this.#context.enqueue(keyOf(object))
       else this.#forget(keyOf(object))
@@ -84,7 +92,7 @@ class JobController implements Controller {
       const before = event.type === 'update' ? this.#ownerOf(event.old) : undefined
       if (before !== undefined && before.metadata.uid !== owner?.metadata.uid) this.#context.enqueue(keyOf(before))
       if (owner === undefined) {
-        if (controllerOf(pod) === undefined && event.type !== 'delete') this.#enqueueAdopters(pod)
+        if (controllerOf(pod) === undefined && event.type !== 'delete') enqueueAdopters(pod)
         if (event.type !== 'delete') this.#checkFinalizer(pod)
         return
       }
@@ -105,13 +113,6 @@ class JobController implements Controller {
     if (reference?.kind !== 'Job' || !reference.apiVersion.startsWith('batch/')) return undefined
     const job = this.#jobs.get(pod.metadata.namespace!, reference.name)
     return job?.metadata.uid === reference.uid ? job : undefined
-  }
-
-  #enqueueAdopters(pod: Pod): void {
-    if (pod.metadata.deletionTimestamp !== undefined || pod.metadata.labels === undefined) return
-    for (const job of this.#jobs.list(pod.metadata.namespace!)) {
-      if (matchesLabels(labelSelectorOf(job.spec.selector), pod.metadata.labels)) this.#context.enqueue(keyOf(job))
-    }
   }
 
   #checkFinalizer(pod: Pod): void {

@@ -1,6 +1,9 @@
 /** Evaluates a Job's `podFailurePolicy` for a failed pod. Pure. */
 import type { ContainerStatus, Pod } from '../objects.ts'
 import type { FailureRule, Job } from './objects.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
+
+const RULES: Cost = { cause: 'matching spec.podFailurePolicy', fix: 'use fewer rules and exit codes' }
 
 export interface FailurePolicyMatch {
   /** The action of the rule that matched; absent when none did. */
@@ -31,11 +34,14 @@ function match(rule: FailureRule, pod: Pod): string | undefined {
   const name = `${pod.metadata.namespace!}/${pod.metadata.name!}`
   if (rule.onExitCodes !== undefined && rule.onExitCodes !== null) {
     const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {}
+    const codes = rule.onExitCodes.values.length
+    chargeWork((containerStatuses.length + initContainerStatuses.length) * (2 + codes / 16), RULES)
     const failed = [...containerStatuses, ...initContainerStatuses].find((one) => exited(rule.onExitCodes!, one))
     if (failed === undefined) return undefined
     return `Container ${failed.name} for pod ${name} failed with exit code ${failed.state!.terminated!.exitCode}`
   }
   for (const condition of pod.status?.conditions ?? []) {
+    chargeWork(1 + (rule.onPodConditions?.length ?? 0), RULES)
     for (const { type, status = 'True' } of rule.onPodConditions ?? []) {
       if (condition.type === type && condition.status === status) return `Pod ${name} has condition ${type}`
     }

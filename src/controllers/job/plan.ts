@@ -4,7 +4,7 @@ import { isTerminal } from '../pods.ts'
 import { podsToDelete } from '../replicaset/ranking.ts'
 import { remainingBackoff, remainingBackoffForIndex } from './backoff.ts'
 import { isIndexed, isSuspended, replacesFailedOnly } from './objects.ts'
-import { indexOf } from './pods.ts'
+import { indexOf, validIndexOf } from './pods.ts'
 import type { JobSummary } from './summary.ts'
 
 /** Maximum pods created or deleted per reconcile. */
@@ -50,18 +50,14 @@ function wantedPods({ job, active, succeeded }: JobSummary): number {
 /** Pods of an indexed Job that have no valid index, and duplicates of an index; then as many more as requested. */
 function surplusPods({ job, active }: JobSummary, least: number, now: number): Pod[] {
   if (!isIndexed(job)) return podsToDelete(active, [], least, now)
-  const surplus: Pod[] = []
+  const byIndex = Map.groupBy(active, (pod) => validIndexOf(pod, job))
+  const surplus = byIndex.get(undefined) ?? []
+  byIndex.delete(undefined)
   const left: Pod[] = []
-  const byIndex = new Map<number, Pod[]>()
-  for (const pod of active) {
-    const index = indexOf(pod)
-    if (index === undefined || index >= (job.spec.completions ?? 0)) surplus.push(pod)
-    else byIndex.set(index, [...(byIndex.get(index) ?? []), pod])
-  }
   for (const same of byIndex.values()) {
-    const doubles = podsToDelete(same, [], same.length - 1, now)
-    surplus.push(...doubles)
-    left.push(...same.filter((pod) => !doubles.includes(pod)))
+    const doubles = new Set(podsToDelete(same, [], same.length - 1, now))
+    for (const pod of doubles) surplus.push(pod)
+    left.push(...same.filter((pod) => !doubles.has(pod)))
   }
   if (surplus.length < least) surplus.push(...podsToDelete(left, [], least - surplus.length, now))
   return surplus

@@ -24,6 +24,7 @@ export function ttlAfterFinishedController(context: ControllerContext): Controll
   }
   return {
     name: 'ttl-after-finished',
+    findSubject: (key) => ({ resource: workloads.jobs, key }),
     start() {
       jobs.onEvent(({ type, object }) => {
         if (type !== 'delete') schedule(object)

@@ -4,7 +4,7 @@
  */
 import type { Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
-import type { KubeObject } from '../../machinery/object.ts'
+import { apiVersionOf, type KubeObject } from '../../machinery/object.ts'
 import { StatusError, isReason } from '../../machinery/status.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { parseTime } from '../meta.ts'
@@ -13,13 +13,15 @@ import type { Migration, Progress } from './status.ts'
 import { byAge, isFinished, isTrue, runningMessage, withStatus } from './status.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { runOutsideBudget } from '../../machinery/work-budget.ts'
 
 const RUNNER = 'migration-runner-controller'
 const MIGRATOR = 'storage-version-migrator-controller'
 /** Milliseconds that a resource may take to appear in discovery, and the polling interval. */
 const PATIENCE = 60_000
 const AGAIN = 2_000
-const PAGE = 500
+/** Objects per list page. Each may be larger than a megabyte. */
+const PAGE = 16
 const VERBS = ['update', 'patch', 'list']
 const RETRIABLE: ReadonlySet<string> = new Set([
   'ServerTimeout',
@@ -164,14 +166,19 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
       return
     }
     const until = migration.status?.resourceVersion ?? ''
-    if (until !== '') return migrate(migration, served, Number(until))
+    // A migration takes linear time, yields with each request, and would start from the beginning after an interruption.
+    if (until !== '') return runOutsideBudget(() => migrate(migration, served, Number(until)))
     const { metadata } = await client.list(served, { limit: 1 })
     await save({ ...migration, status: { ...migration.status, resourceVersion: metadata.resourceVersion } })
   }
 
   /** Objects written after `until` are already stored in the current version. */
   async function migrate(migration: Migration, served: Served, until: number): Promise<void> {
-    const candidates: KubeObject[] = []
+    const candidates: {
+      readonly name: string
+      readonly namespace?: string | undefined
+      readonly resourceVersion: string
+    }[] = []
     let total = 0
     let next: string | undefined
     do {
@@ -180,16 +187,19 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
         ...(next === undefined ? {} : { continue: next }),
       })
       total += page.items.length
-      for (const item of page.items) if (Number(item.metadata.resourceVersion) <= until) candidates.push(item)
+      for (const { metadata } of page.items) {
+        const { name = '', namespace, resourceVersion = '' } = metadata
+        if (Number(resourceVersion) <= until) candidates.push({ name, namespace, resourceVersion })
+      }
       next = page.metadata.continue
     } while (next !== undefined)
     const progress = { left: candidates.length, total }
-    for (const { apiVersion, kind, metadata } of candidates) {
+    for (const { name, namespace, resourceVersion } of candidates) {
       context.signal.throwIfAborted()
-      const body = { apiVersion, kind, metadata: { resourceVersion: metadata.resourceVersion } }
-      const where = metadata.namespace === undefined ? {} : { namespace: metadata.namespace }
+      const body = { apiVersion: apiVersionOf(served), kind: served.kind, metadata: { resourceVersion } }
+      const where = namespace === undefined ? {} : { namespace }
       try {
-        await client.patch(served, metadata.name!, { type: 'merge', body }, { ...where, fieldManager: MIGRATOR })
+        await client.patch(served, name, { type: 'merge', body }, { ...where, fieldManager: MIGRATOR })
       } catch (error) {
         if (!isReason(error, 'Conflict') && !isReason(error, 'NotFound')) return stopped(migration, progress, error)
       }

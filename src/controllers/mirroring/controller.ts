@@ -15,6 +15,7 @@ export function endpointSliceMirroringController(context: ControllerContext): Co
 
   return {
     name: 'endpointslicemirroring',
+    findSubject: (key) => ({ resource: resources.endpoints, key }),
     start() {
       const enqueue = ({ object }: { readonly object: Endpoints | Service }): void => context.enqueue(keyOf(object))
       endpoints.onEvent(enqueue)

@@ -69,6 +69,7 @@ function keyOf({ addressType, ports }: MirrorSlice): string {
 
 function slicesOf(endpoints: Endpoints): MirrorSlice[] {
   const out = new Map<string, MirrorSlice>()
+  const metadata = buildMetadata(endpoints)
   for (const { addresses = [], notReadyAddresses = [], ports = [] } of endpoints.subsets ?? []) {
     const all = [
       ...addresses.map((address) => [address, true] as const),
@@ -80,7 +81,7 @@ function slicesOf(endpoints: Endpoints): MirrorSlice[] {
       if (version === 0) continue
       let slice = byVersion.get(version)
       if (slice === undefined) {
-        const empty = newSlice(endpoints, `IPv${version}`, ports)
+        const empty = newSlice(metadata, `IPv${version}`, ports)
         const key = keyOf(empty)
         slice = out.get(key) ?? empty
         out.set(key, slice)
@@ -109,23 +110,28 @@ function endpointOf({ ip, hostname, nodeName, targetRef }: EndpointAddress, read
   }
 }
 
-function newSlice(
-  endpoints: Endpoints,
-  addressType: string,
-  ports: NonNullable<NonNullable<Endpoints['subsets']>[number]['ports']>,
-): MirrorSlice {
+/** All slices share this object, because a copy of the labels and annotations for each subset could fill the memory. */
+function buildMetadata(endpoints: Endpoints): MirrorSlice['metadata'] {
   const name = endpoints.metadata.name!
   const annotations = Object.entries(endpoints.metadata.annotations ?? {}).filter(([key]) => !UNMIRRORED.has(key))
   return {
+    generateName: `${name}-`,
+    namespace: endpoints.metadata.namespace!,
+    labels: { ...endpoints.metadata.labels, [SERVICE_NAME]: name, [MANAGED_BY]: MANAGER },
+    ...(annotations.length === 0 ? {} : { annotations: Object.fromEntries(annotations) }),
+    ownerReferences: [controllerReference('v1', 'Endpoints', endpoints)],
+  }
+}
+
+function newSlice(
+  metadata: MirrorSlice['metadata'],
+  addressType: string,
+  ports: NonNullable<NonNullable<Endpoints['subsets']>[number]['ports']>,
+): MirrorSlice {
+  return {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
-    metadata: {
-      generateName: `${name}-`,
-      namespace: endpoints.metadata.namespace!,
-      labels: { ...endpoints.metadata.labels, [SERVICE_NAME]: name, [MANAGED_BY]: MANAGER },
-      ...(annotations.length === 0 ? {} : { annotations: Object.fromEntries(annotations) }),
-      ownerReferences: [controllerReference('v1', 'Endpoints', endpoints)],
-    },
+    metadata,
     addressType,
     endpoints: [],
     ports: ports.map(({ name: portName = '', port, protocol = 'TCP', appProtocol }) => ({

@@ -1,5 +1,4 @@
 /** The namespace controller. After a delay, it deletes the pods, then all other objects, then the namespace. */
-import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { apiVersionOf, type KubeList } from '../../machinery/object.ts'
@@ -30,6 +29,7 @@ export function namespaceController(context: ControllerContext): Controller {
   const started = new Set<string>()
   return {
     name: 'namespace',
+    findSubject: (key) => ({ resource: resources.namespaces, key }),
     start() {
       namespaces.onEvent(({ type, object }) => {
         const name = object.metadata.name!
@@ -54,7 +54,7 @@ export function namespaceController(context: ControllerContext): Controller {
         if (left > 0) return context.enqueue(name, left)
         started.add(name)
       }
-      const deletion = new Deletion(context, pods, name)
+      const deletion = new Deletion(context, name)
       await deletion.run()
     },
   }
@@ -63,15 +63,15 @@ export function namespaceController(context: ControllerContext): Controller {
 /** One pass over a namespace that is being deleted. */
 class Deletion {
   readonly #context: ControllerContext
-  readonly #pods: Informer<Pod>
   readonly #name: string
   readonly #findings: Findings = { discovery: undefined, failures: [], remaining: new Map(), finalizers: new Map() }
   /** Milliseconds until the remaining objects are expected to be deleted. */
   #estimate = 0
+  /** The longest grace period of the listed pods that still run. */
+  #graceSeconds = 0
 
-  constructor(context: ControllerContext, pods: Informer<Pod>, name: string) {
+  constructor(context: ControllerContext, name: string) {
     this.#context = context
-    this.#pods = pods
     this.#name = name
   }
 
@@ -178,6 +178,9 @@ class Deletion {
         const page = await this.#context.client.list(resource, query)
         for (const { metadata } of page.items)
           items.push({ metadata: { name: metadata.name!, finalizers: metadata.finalizers ?? [] } })
+        for (const pod of resource.group === '' && resource.resource === 'pods' ? (page.items as Pod[]) : [])
+          if (!isTerminal(pod))
+            this.#graceSeconds = Math.max(this.#graceSeconds, pod.spec.terminationGracePeriodSeconds ?? 0)
         next = page.metadata.continue ?? ''
       } while (next !== '')
       return items
@@ -207,8 +210,7 @@ class Deletion {
 
   /** Milliseconds that the pods may still take to terminate. */
   #grace(namespace: Namespace): number {
-    const running = this.#pods.list(this.#name).filter((pod) => !isTerminal(pod))
-    const seconds = Math.max(0, ...running.map((pod) => pod.spec.terminationGracePeriodSeconds ?? 0))
+    const seconds = this.#graceSeconds
     const since = this.#context.now() - parseTime(namespace.metadata.deletionTimestamp)
     return since >= seconds * 1000 ? 0 : seconds * 1000
   }

@@ -7,10 +7,16 @@ import { resources } from '../../client/resources.ts'
 import { contains, formatAddress, maskAddress, parsePrefix } from '../../machinery/ip.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import type { Node } from '../objects.ts'
 import { createRecorder } from '../recorder.ts'
 import { isSimulated } from '../simulation/annotations.ts'
+
+const RANGES: Cost = {
+  cause: 'allocating pod CIDRs',
+  fix: 'list one podSubnet for each IP family in the ConfigMap kubeadm-config',
+}
 
 const NODES = 'nodes'
 
@@ -79,16 +85,26 @@ export function findFreeCidr(all: string, taken: ReadonlySet<string>): string | 
   const { bytes } = whole.address
   const bits = bytes.length === 4 ? 24 : 64
   if (whole.bits > bits) return undefined
-  const others = [...taken]
   const first = maskAddress(bytes, whole.bits)
-  const count = 2 ** Math.min(16, bits - whole.bits)
-  for (let index = 0; index < count; index++) {
-    const at = Uint8Array.from(first)
-    // Both prefix lengths end on a byte boundary.
-    at[bits / 8 - 1]! |= index & 255
-    at[bits / 8 - 2]! |= index >> 8
-    const range = `${formatAddress(at)}/${bits}`
-    if (!others.some((other) => contains(range, other) || contains(other, range))) return range
+  const indexBits = Math.min(16, bits - whole.bits)
+  const searched = `${formatAddress(first)}/${bits - indexBits}`
+  // Both prefix lengths end on a byte boundary.
+  const [high, low] = [bits / 8 - 2, bits / 8 - 1]
+  const isTaken = new Uint8Array(2 ** indexBits)
+  chargeWork(200 + isTaken.length / 64, RANGES)
+  for (const other of taken) {
+    chargeWork(200, RANGES)
+    if (contains(other, searched)) return undefined
+    if (!contains(searched, other)) continue
+    const { address, bits: length } = parsePrefix(other)!
+    const network = maskAddress(address.bytes, length)
+    const from = ((network[high]! << 8) | network[low]!) % isTaken.length
+    isTaken.fill(1, from, from + 2 ** Math.max(0, bits - length))
   }
-  return undefined
+  const index = isTaken.indexOf(0)
+  if (index < 0) return undefined
+  const free = Uint8Array.from(first)
+  free[low]! |= index & 255
+  free[high]! |= index >> 8
+  return `${formatAddress(free)}/${bits}`
 }

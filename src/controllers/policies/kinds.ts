@@ -1,12 +1,18 @@
 /** CEL types of the kinds that policies match: built-in kinds from the type table, custom kinds from their CRDs. */
-import type { Client, Resource } from '../../client/contract.ts'
+import type { Client, Informer, Resource } from '../../client/contract.ts'
 import type { CelType } from '../../machinery/cel/contract.ts'
 import { typeOfBuiltin } from '../../machinery/cel/builtin-type.ts'
 import { typeOfSchema } from '../../machinery/cel/schema-type.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { SchemaProps } from '../../machinery/schema/index.ts'
 import { typeTable } from '../../machinery/types/index.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import type { KnownKind, ResourceVersion } from './type-check.ts'
+
+const KINDS: Cost = {
+  cause: 'looking up the kinds that it matches',
+  fix: 'name fewer resources in spec.matchConstraints',
+}
 
 const DEFINITIONS: Resource = {
   group: 'apiextensions.k8s.io',
@@ -28,9 +34,25 @@ interface Definition extends KubeObject {
   }
 }
 
+/** CRDs per list page. Each may be larger than a megabyte. */
+const PAGE_SIZE = 16
+
+/** Holds no schema, because all CRDs decoded at once may not fit into memory. */
+interface DefinitionSummary {
+  readonly spec: Pick<Definition['spec'], 'group' | 'names'>
+  read(): Definition | undefined
+}
+
+function summarize(
+  { metadata: { name }, spec: { group, names } }: Definition,
+  all: Informer<Definition>,
+): DefinitionSummary {
+  return { spec: { group, names }, read: () => all.get('', name!) }
+}
+
 export class Kinds {
   readonly #client: Client
-  #definitions: readonly Definition[] = []
+  readonly #definitions: DefinitionSummary[] = []
 
   constructor(client: Client) {
     this.#client = client
@@ -40,11 +62,20 @@ export class Kinds {
   async load(groups: Iterable<string>): Promise<void> {
     const foreign = [...groups].some((group) => !typeTable.resources.some((one) => one.group === group))
     if (!foreign) return
-    this.#definitions = (await this.#client.list<Definition>(DEFINITIONS)).items
+    const informer = this.#client.informer<Definition>(DEFINITIONS)
+    if (!informer.synced) await informer.ready()
+    let next = ''
+    do {
+      const query = { limit: PAGE_SIZE, ...(next !== '' && { continue: next }) }
+      const page = await this.#client.list<Definition>(DEFINITIONS, query)
+      for (const definition of page.items) this.#definitions.push(summarize(definition, informer))
+      next = page.metadata.continue ?? ''
+    } while (next !== '')
   }
 
   /** As in upstream's REST mapper, a resource without a group matches any group. */
   ofResource({ group, version, resource }: ResourceVersion): readonly KnownKind[] {
+    chargeWork((typeTable.resources.length + this.#definitions.length) / 2, KINDS)
     const name = resource.toLowerCase()
     const builtin = typeTable.resources.filter(
       (one) =>
@@ -79,8 +110,9 @@ export class Kinds {
   }
 }
 
-function schemaType({ spec }: Definition, version: string): CelType | undefined {
-  const schema = spec.versions.find(({ name, served }) => served && name === version)?.schema?.openAPIV3Schema
+function schemaType(definition: DefinitionSummary, version: string): CelType | undefined {
+  const schema = definition.read()?.spec.versions.find(({ name, served }) => served && name === version)
+    ?.schema?.openAPIV3Schema
   const type = schema === undefined ? undefined : typeOfSchema(schema, true)
   return type?.kind === 'object' ? withMetadata(type) : type
 }

@@ -29,6 +29,7 @@ export function policyStatusController(context: ControllerContext): Controller {
   const policies = client.informer<Policy>(POLICIES)
   return {
     name: MANAGER,
+    findSubject: (key) => ({ resource: POLICIES, key }),
     start() {
       policies.onEvent(({ type, object }) => {
         if (type !== 'delete' && isBehind(object)) context.enqueue(object.metadata.name!)

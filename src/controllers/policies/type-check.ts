@@ -74,7 +74,7 @@ export function kindsToCheck(
   const found = new Map<string, KnownKind>()
   for (const resources of rules) {
     let count = 0
-    for (const kind of resources.flatMap((resource) => kindsOf(resource))) {
+    for (const kind of resources.values().flatMap((resource) => kindsOf(resource))) {
       found.set(`${kind.group}\0${kind.version}\0${kind.kind}`, kind)
       // As upstream, a rule with too many kinds ends the search.
       if (++count === MOST_KINDS) return sorted(found)

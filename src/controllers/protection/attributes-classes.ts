@@ -51,6 +51,7 @@ export function attributesClassProtection(context: ControllerContext): Controlle
   }
   return {
     name: 'vac-protection',
+    findSubject: (key) => ({ resource: resources.volumeattributesclasses, key }),
     start() {
       classes.onEvent(({ type, object }) => {
         if (type !== 'delete' && protection.needsWork(object)) context.enqueue(object.metadata.name!)

@@ -18,6 +18,7 @@ export function claimProtection(context: ControllerContext): Controller {
   const protection = new Protection(client, resources.persistentvolumeclaims, 'kubernetes.io/pvc-protection')
   return {
     name: 'pvc-protection',
+    findSubject: (key) => ({ resource: resources.persistentvolumeclaims, key }),
     start() {
       claims.onEvent(({ type, object: { metadata }, object }) => {
         if (type !== 'delete' && protection.needsWork(object)) context.enqueue(keyOf(metadata.namespace, metadata.name))

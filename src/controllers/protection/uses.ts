@@ -1,6 +1,12 @@
 /** Determines which claims a pod uses, and for how long. */
 import type { KubeObject } from '../../machinery/object.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import type { Pod } from '../objects.ts'
+
+const USERS: Cost = {
+  cause: 'looking for the pods that use it',
+  fix: 'remove owner references from it, or delete those pods',
+}
 
 export type Claim = KubeObject
 
@@ -19,6 +25,7 @@ export function claimsOf({ metadata, spec }: Pod): readonly string[] {
 export function isHoldingClaims({ metadata, spec, status }: Pod, claim: Claim): boolean {
   if ((spec?.nodeName ?? '') === '') return false
   const { name, ownerReferences = [] } = claim.metadata
+  chargeWork(ownerReferences.length, USERS)
   const isOver = status?.phase === 'Succeeded' || status?.phase === 'Failed'
   const isOwn = (ownerReferences as readonly { readonly uid?: string }[]).some(({ uid }) => uid === metadata.uid)
   return (spec?.volumes ?? []).some(({ name: volume, persistentVolumeClaim, ephemeral }) =>

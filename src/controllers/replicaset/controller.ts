@@ -2,10 +2,10 @@
 import type { Informer, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { OwnerReference } from '../../machinery/object.ts'
-import { isEverything, labelSelectorOf, type LabelSelector, matchesLabels } from '../../machinery/selector/labels.ts'
+import { labelSelectorOf, type LabelSelector } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
 import { claimObjects } from '../adoption.ts'
-import type { Controller, ControllerContext } from '../contract.ts'
+import type { Controller, ControllerContext, Subject } from '../contract.ts'
 import { Expectations } from '../expectations.ts'
 import { controllerOf, controllerReference, keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Pod, ReplicaSet } from '../objects.ts'
@@ -14,6 +14,7 @@ import { type PodOwner, createPods, deletePods } from '../pod-batches.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { podsToDelete } from './ranking.ts'
 import { replicaSetStatus } from './status.ts'
+import { indexSelectors } from '../affected.ts'
 
 /** Maximum pods created or deleted per reconcile. */
 const BURST = 500
@@ -72,6 +73,7 @@ class ReplicaController implements Controller {
   readonly #pods: Informer<Pod>
   readonly #expectations: Expectations
   readonly #recorder: EventRecorder
+  readonly #enqueueSelecting: (pod: Pod) => void
 
   constructor(context: ControllerContext, kind: ReplicaKind) {
     this.name = kind.name
@@ -79,9 +81,14 @@ class ReplicaController implements Controller {
     this.#context = context
     this.#sets = context.client.informer<ReplicaSet>(kind.resource)
     this.#pods = context.client.informer<Pod>(resources.pods)
+    this.#enqueueSelecting = indexSelectors(context, this.#sets, (set) => kind.selectorOf(set))
     this.#expectations = new Expectations(() => context.steady())
     const { component, apiVersion, resource } = kind
     this.#recorder = createRecorder(context, component, { apiVersion, kind: resource.kind })
+  }
+
+  findSubject(key: string): Subject | undefined {
+    return { resource: this.#kind.resource, key }
   }
 
   start(): void {
@@ -137,11 +144,7 @@ class ReplicaController implements Controller {
   }
 
   #enqueueAdopters(pod: Pod): void {
-    if (pod.metadata.deletionTimestamp !== undefined || pod.metadata.labels === undefined) return
-    for (const set of this.#sets.list(pod.metadata.namespace!)) {
-      const selector = this.#kind.selectorOf(set)
-      if (!isEverything(selector) && matchesLabels(selector, pod.metadata.labels)) this.#context.enqueue(keyOf(set))
-    }
+    if (pod.metadata.deletionTimestamp === undefined) this.#enqueueSelecting(pod)
   }
 
   async reconcile(key: string): Promise<void> {

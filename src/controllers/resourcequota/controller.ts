@@ -13,6 +13,7 @@ import { countedBy, evaluatorFor, type Evaluator } from '../../machinery/quota/u
 import type { Quantities } from '../../machinery/pod-resources.ts'
 import { addQuantities, quantityOf, type Quantity } from '../../machinery/quantity.ts'
 import { StatusError } from '../../machinery/status.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { discover } from '../discovery.ts'
 import { keyOf, sameValue, splitKey } from '../meta.ts'
@@ -20,6 +21,12 @@ import type { Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
 import { createRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
+import { enqueueFound, listKeys } from '../affected.ts'
+
+const USAGE: Cost = {
+  cause: 'adding up the usage',
+  fix: 'use fewer scopes and names in spec.hard, or spread the objects over more namespaces',
+}
 
 /** Milliseconds between periodic recomputations, which catch usage that changes without a write. */
 const RESYNC_MS = 5 * 60_000
@@ -56,6 +63,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
 
   return {
     name: 'resourcequota',
+    findSubject: (key) => ({ resource: workloads.resourcequotas, key }),
     onlyResyncs: true,
     start() {
       quotas.onEvent((event) => {
@@ -105,21 +113,26 @@ export function resourceQuotaController(context: ControllerContext): Controller 
     const used = new Map<string, Quantity>()
     const now = context.now()
     const scopes = scopesOf(quota)
+    const namespace = quota.metadata.namespace!
     const served = names.some((name) => countedBy(name) !== undefined) ? await countable(names) : []
     for (const resource of [...SPECIAL, ...served]) {
       const evaluator = evaluatorFor(resource.group, resource.resource)
-      const own = names.filter((name) => evaluator?.covers(name) === true)
-      if (evaluator === undefined || own.length === 0) continue
+      chargeWork(names.length, USAGE)
+      const own = new Set(names.filter((name) => evaluator?.covers(name) === true))
+      if (evaluator === undefined || own.size === 0) continue
       for (const name of own) used.set(name, quantityOf(0))
       const informer = listen(resource, evaluator)
       if (!informer.synced) await informer.ready()
-      for (const object of informer.list(quota.metadata.namespace!)) {
+      if (evaluator.alike === true) {
+        // Such objects fit no scope, and are counted without being decoded.
+        const count = scopes.length === 0 ? listKeys(informer, namespace).length : 0
+        for (const name of own) used.set(name, quantityOf(count))
+        continue
+      }
+      for (const object of informer.list(namespace)) {
         if (!scopes.every((scope) => evaluator.fits(scope, object))) continue
-        const usage = evaluator.usage(object, now)
-        for (const name of own) {
-          const amount = usage.get(name)
-          if (amount !== undefined) used.set(name, addQuantities(used.get(name)!, amount))
-        }
+        for (const [name, amount] of evaluator.usage(object, now))
+          if (own.has(name)) used.set(name, addQuantities(used.get(name)!, amount))
       }
     }
     return used
@@ -140,19 +153,24 @@ export function resourceQuotaController(context: ControllerContext): Controller 
     if (informer !== undefined) return informer
     informer = client.informer(resource)
     counted.set(id, informer)
-    informer.onEvent((event) => {
-      if (event.type === 'update' && !matters(resource, event.old, event.object)) return
-      const added = event.type === 'add'
-      if (added && settling.size === 0) return
-      for (const quota of quotas.list(event.object.metadata.namespace!)) {
-        const key = keyOf(quota)
-        // New objects are charged when they are written.
-        if (added && !unsettled(key)) continue
-        if (!Object.keys(quota.spec?.hard ?? {}).some((name) => evaluator.covers(name))) continue
-        if (added) context.enqueue(key, GATHER)
-        else context.enqueue(key)
-      }
-    })
+    informer.onEvent(
+      (event) => {
+        if (event.type === 'update' && !matters(resource, event.old, event.object)) return
+        const added = event.type === 'add'
+        if (added && settling.size === 0) return
+        const isAffected = (quota: Quota): boolean => {
+          // New objects are charged when they are written.
+          if (added && !unsettled(keyOf(quota))) return false
+          const names = Object.keys(quota.spec?.hard ?? {})
+          chargeWork(5 * names.length, USAGE)
+          return names.some((name) => evaluator.covers(name))
+        }
+        const namespace = event.object.metadata.namespace!
+        const enqueue = (key: string): void => context.enqueue(key, added ? GATHER : 0)
+        enqueueFound(context, quotas, namespace, () => quotas.list(namespace).filter(isAffected), enqueue)
+      },
+      { existingWith: [] },
+    )
     return informer
   }
 

@@ -46,14 +46,9 @@ export function requestsOf(pod: Pod): Map<string, number> {
   const initial = new Map<string, number>()
   for (const container of pod.spec.initContainers ?? []) {
     const own = requests(container)
-    if (container.restartPolicy === 'Always') {
-      add(sidecars, own)
-      raise(initial, sidecars)
-    } else {
-      const both = new Map(sidecars)
-      add(both, own)
-      raise(initial, both)
-    }
+    // For names that an init container does not request, the total already contains the sidecars.
+    if (container.restartPolicy === 'Always') add(sidecars, own)
+    else raise(initial, new Map([...own].map(([name, value]) => [name, value + (sidecars.get(name) ?? 0)])))
   }
   add(total, sidecars)
   raise(total, initial)

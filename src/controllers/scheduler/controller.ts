@@ -6,8 +6,9 @@ import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
-import type { Controller, ControllerContext, ControllerFactory } from '../contract.ts'
-import { keyOf, sameValue, splitKey, sameLabels } from '../meta.ts'
+import { runOutsideBudget, runWithBudget, WorkBudget, WorkBudgetError } from '../../machinery/work-budget.ts'
+import type { Controller, ControllerContext, ControllerFactory, Subject } from '../contract.ts'
+import { keyOf, sameValue, splitKey, sameLabels, annotation } from '../meta.ts'
 import type { Node, Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
 import { claimsOf } from '../protection/uses.ts'
@@ -23,6 +24,7 @@ import { getPodInfo, type PodInfo } from './pod-info.ts'
 import { unschedulable } from './unschedulable.ts'
 import { Volumes } from './volumes.ts'
 import { type Guard, planPreemption, mayPreempt, type Nomination, type Preemption } from './preemption.ts'
+import { HOLD_MS_PER_KEY, MAX_HOLD_MS } from '../budget.ts'
 
 export interface SchedulerOptions {
   /** Pods that name another scheduler are left to it. @default default-scheduler */
@@ -40,10 +42,17 @@ export interface SchedulerOptions {
 
 const SCHEDULE = 'schedule'
 const VOLUMES = 'volumes'
+const SHARE = 'share'
 /** Milliseconds for which a pod's node stays reserved while its volumes are bound or provisioned. */
 const VOLUME_TIMEOUT_MS = 600_000
 /** Milliseconds of scheduling before yielding to other work. */
 const SLICE_MS = 5
+
+interface Decision {
+  readonly choice: Choice
+  readonly hasVolumes: boolean
+  readonly plan?: Preemption | undefined
+}
 
 export function scheduler(options: SchedulerOptions = {}): ControllerFactory {
   return (context) => new Scheduler(context, options)
@@ -66,8 +75,12 @@ class Scheduler implements Controller {
   readonly #volumes: Volumes | undefined
   readonly #recorder: EventRecorder
   readonly #states = new Map<string, NodeState>()
-  /** States of nodes that exist. */
-  #present: NodeState[] = []
+  /** States of nodes that exist. Undefined after a node was added or deleted. */
+  #present: NodeState[] | undefined
+  /** The waiting pods that have exceeded their budget, by uid. */
+  readonly #overBudget = new Set<string>()
+  /** The unscheduled pods that are left to the host, as keys by uid. */
+  readonly #leftToHost = new Map<string, string>()
   /** The node of each bound or assumed pod. */
   readonly #placed = new Map<string, NodeState>()
   readonly #line = new SchedulingQueue()
@@ -100,21 +113,31 @@ class Scheduler implements Controller {
     this.#recorder = createRecorder(context, name, { apiVersion: 'v1', kind: 'Pod' })
   }
 
+  findSubject(key: string): Subject | undefined {
+    return key.includes('/') ? { resource: resources.pods, key } : undefined
+  }
+
   start(): void {
     this.#nodes.onEvent((event) => {
       const { name } = event.object.metadata
       const state = this.#state(name!)
       const before = event.type === 'update' ? event.old : undefined
       state.setNode(event.type === 'delete' ? undefined : event.object)
-      if (event.type !== 'update') this.#present = [...this.#states.values()].filter(({ node }) => node !== undefined)
+      if (event.type !== 'update') this.#present = undefined
       if (event.type === 'delete') {
         for (const uid of state.nominated.keys()) this.#forgetNomination(uid)
         this.#tidy(state)
       } else if (before === undefined || matters(before, event.object)) this.#somethingChanged()
-      if (this.#own !== undefined) this.#share(this.#own)
+      const isSame =
+        before !== undefined && annotation(before, OWN_RESOURCES) === annotation(event.object, OWN_RESOURCES)
+      if (this.#own !== undefined && !isSame) this.#context.enqueue(SHARE)
     })
     this.#pods.onEvent((event) => {
       const pod = event.object
+      if (event.type === 'delete' || isTerminal(pod) || pod.spec.nodeName !== undefined) {
+        this.#leftToHost.delete(pod.metadata.uid!)
+        this.#overBudget.delete(pod.metadata.uid!)
+      }
       if (event.type === 'delete' || isTerminal(pod)) this.#podGone(pod)
       else if (pod.spec.nodeName !== undefined) this.#podPlaced(pod, pod.spec.nodeName)
       else this.#podPending(pod)
@@ -124,10 +147,15 @@ class Scheduler implements Controller {
 
   /** The set of pods scheduled here changes with the extended resources that the host does not know. */
   #share(before: ReadonlySet<string>): void {
-    const now = new Set(this.#present.flatMap(({ node }) => ownResourcesOf(node!)))
+    const now = new Set(this.#listPresent().flatMap(({ node }) => ownResourcesOf(node!)))
     if (now.size === before.size && [...now].every((name) => before.has(name))) return
     this.#own = now
-    for (const pod of this.#pods.list()) if (pod.spec.nodeName === undefined && !isTerminal(pod)) this.#podPending(pod)
+    for (const key of this.#leftToHost.values()) this.#context.enqueue(key)
+    for (const { pod } of this.#line.list()) this.#podPending(pod)
+  }
+
+  #listPresent(): NodeState[] {
+    return (this.#present ??= [...this.#states.values()].filter(({ node }) => node !== undefined))
   }
 
   #volumesChanged(): void {
@@ -191,6 +219,7 @@ class Scheduler implements Controller {
     if ((pod.spec.schedulerName ?? 'default-scheduler') !== this.#schedulerName || this.#assumed.has(uid)) return
     const isOthers =
       this.#own !== undefined && !this.#runsOnOwnNodes(pod) && requestedOwnResources(pod, this.#own).length === 0
+    if (isOthers) this.#leftToHost.set(uid, keyOf(pod))
     if (isOthers || pod.metadata.deletionTimestamp !== undefined || (pod.spec.schedulingGates ?? []).length > 0) {
       this.#line.leave(uid)
       if (this.#forgetNomination(uid)) this.#somethingChanged()
@@ -224,8 +253,26 @@ class Scheduler implements Controller {
     if (!this.#pods.synced) await this.#pods.ready()
     if (!this.#nodes.synced) await this.#nodes.ready()
     await this.#volumes?.ready()
-    if (key === VOLUMES) return this.#recheckVolumes()
-    if (key !== SCHEDULE) return this.#bindAgain(key)
+    // Each pod has a budget of its own, so that no pod stops the others or leaves the queue half changed.
+    await runOutsideBudget(() => {
+      if (key === SCHEDULE) return this.#scheduleAll()
+      if (key === VOLUMES) return this.#recheckVolumes()
+      return key === SHARE ? this.#share(this.#own!) : this.#bindAgain(key)
+    })
+  }
+
+  /** Returns the error if the work has exceeded the budget. */
+  #runForPod<T>(pod: Pod, work: () => T): T | WorkBudgetError {
+    try {
+      return runWithBudget(new WorkBudget('scheduling the pod'), work)
+    } catch (error) {
+      if (!(error instanceof WorkBudgetError)) throw error
+      this.#context.reportOverBudget({ resource: resources.pods, key: keyOf(pod) }, error)
+      return error
+    }
+  }
+
+  async #scheduleAll(): Promise<void> {
     const more = this.#line.bringBack(this.#context.steady())
     if (more !== undefined) this.#context.enqueue(SCHEDULE, more)
     let sliceEnd = performance.now() + SLICE_MS
@@ -243,12 +290,10 @@ class Scheduler implements Controller {
     }
   }
 
-  #schedule(waiting: QueuedPod): void {
-    const { pod } = waiting
-    const uid = pod.metadata.uid!
-    const facts = getPodInfo(pod)
-    this.#line.leave(uid)
-    const nomination = this.#nominations.get(uid)
+  /** Changes nothing, because the budget may end it at any point. */
+  #decide(facts: PodInfo): Decision {
+    const { pod } = facts
+    const nomination = this.#nominations.get(facts.uid)
     const around = this.#surroundings()
     const volumes = this.#volumes?.of(pod, (other) => this.#placed.has(other))
     const reachable = (node: Node): string | undefined => volumes?.problem(node)
@@ -260,13 +305,31 @@ class Scheduler implements Controller {
       problem === undefined
         ? chooseNode(facts, { ...around, nominated: nomination?.node, volumes: volumes && reachable })
         : { fits: false, message: `0/${around.states.length} nodes are available: ${problem}.` }
+    const hasVolumes = volumes !== undefined
+    if (choice.fits) return { choice, hasVolumes }
+    // Do not preempt for a pod that its volumes make unschedulable.
+    const states = hasVolumes ? around.states.filter(({ node }) => reachable(node!) === undefined) : around.states
+    const isHelped = !needsHostVolumes && states.length > 0 && mayPreempt(facts, nomination)
+    const plan = isHelped ? planPreemption(facts, { ...around, states }, () => this.#guards()) : undefined
+    return { choice, hasVolumes, plan }
+  }
+
+  #schedule(waiting: QueuedPod): void {
+    const { pod } = waiting
+    const uid = pod.metadata.uid!
+    const facts = getPodInfo(pod)
+    this.#line.leave(uid)
+    this.#overBudget.delete(uid)
+    const nomination = this.#nominations.get(uid)
+    const decision = this.#runForPod(pod, () => this.#decide(facts))
+    if (decision instanceof WorkBudgetError) {
+      this.#line.park(waiting, this.#context.steady(), MAX_HOLD_MS + this.#overBudget.size * HOLD_MS_PER_KEY)
+      this.#overBudget.add(uid)
+      return this.#track(this.#reportUnschedulable(pod, decision.message))
+    }
+    const { choice, hasVolumes, plan } = decision
     if (!choice.fits) {
       this.#line.park(waiting, this.#context.steady())
-      // Do not preempt for a pod that its volumes make unschedulable.
-      const states =
-        volumes === undefined ? around.states : around.states.filter(({ node }) => reachable(node!) === undefined)
-      const isHelped = !needsHostVolumes && states.length > 0 && mayPreempt(facts, nomination)
-      const plan = isHelped ? planPreemption(facts, { ...around, states }, () => this.#guards()) : undefined
       if (plan === undefined) this.#track(this.#reportUnschedulable(pod, choice.message))
       else this.#preempt(pod, facts, plan, choice.message)
       return
@@ -276,7 +339,7 @@ class Scheduler implements Controller {
     choice.node.add(facts)
     this.#placed.set(uid, choice.node)
     this.#assumed.add(uid)
-    this.#track(volumes === undefined ? this.#bind(waiting, choice.node) : this.#requestVolumes(waiting, choice.node))
+    this.#track(hasVolumes ? this.#requestVolumes(waiting, choice.node) : this.#bind(waiting, choice.node))
   }
 
   async #requestVolumes(waiting: QueuedPod, state: NodeState): Promise<void> {
@@ -295,11 +358,20 @@ class Scheduler implements Controller {
   }
 
   /** Binds pods whose volumes are ready, and reschedules pods whose volumes cannot be provided on their node. */
-  #recheckVolumes(): void {
+  async #recheckVolumes(): Promise<void> {
     const now = this.#context.steady()
     let next = Infinity
-    for (const [uid, { waiting, state, until }] of this.#awaiting) {
-      const progress = until <= now ? 'failed' : this.#volumes!.progress(waiting.pod, state.node)
+    let sliceEnd = performance.now() + SLICE_MS
+    for (const [uid, awaiting] of this.#awaiting) {
+      if (performance.now() > sliceEnd) {
+        await new Promise((resolve) => setImmediate(resolve))
+        sliceEnd = performance.now() + SLICE_MS
+        if (this.#context.signal.aborted) return
+        if (this.#awaiting.get(uid) !== awaiting) continue
+      }
+      const { waiting, state, until } = awaiting
+      const { pod } = waiting
+      const progress = until <= now ? 'failed' : this.#runForPod(pod, () => this.#volumes!.progress(pod, state.node))
       if (progress === 'waiting') {
         next = Math.min(next, until)
         continue
@@ -388,7 +460,7 @@ class Scheduler implements Controller {
   }
 
   #surroundings(): SchedulingContext {
-    const states = this.#present
+    const states = this.#listPresent()
     return {
       states,
       antiAffinity: states.some(({ withAntiAffinity }) => withAntiAffinity.size > 0),

@@ -1,9 +1,19 @@
 /** Selects a node for a pod by filtering and then scoring. Pure. */
-import { isCordoned, scoreNodeAffinity, findUntoleratedTaint, selectsNode, tolerates } from './node-affinity.ts'
+import {
+  isCordoned,
+  scoreNodeAffinity,
+  findUntoleratedTaint,
+  selectsNode,
+  tolerates,
+  TOLERATIONS,
+} from './node-affinity.ts'
 import type { Node } from '../objects.ts'
 import type { NodeState } from './node-state.ts'
 import type { PodInfo } from './pod-info.ts'
 import { type NamespaceLabels, topologyView, type TopologyView } from './topology.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
+
+const RESOURCES: Cost = { cause: 'comparing its requests with the nodes', fix: 'request fewer kinds of resources' }
 
 export type Choice =
   | { readonly fits: true; readonly node: NodeState }
@@ -61,9 +71,11 @@ const NO_PODS: readonly PodInfo[] = []
 function problemsWithNominatedPods(facts: PodInfo, state: NodeState, view: TopologyView): string[] {
   const rivals = rivalsOf(facts, state)
   for (const rival of rivals) state.add(rival)
-  const problems = problemsOf(facts, state, view)
-  for (const { uid } of rivals) state.remove(uid)
-  return problems
+  try {
+    return problemsOf(facts, state, view)
+  } finally {
+    for (const { uid } of rivals) state.remove(uid)
+  }
 }
 
 /** Why a pod does not fit a node: the reasons of the first failing filter. */
@@ -92,6 +104,7 @@ export function findNodeMismatch(facts: PodInfo, state: NodeState): string | und
 }
 
 function insufficient(facts: PodInfo, state: NodeState): string[] {
+  chargeWork(2 + 10 * facts.requests.size, RESOURCES)
   const out: string[] = []
   if (state.pods.size + 1 > (state.allocatable.get('pods') ?? 0)) out.push('Too many pods')
   for (const [name, wanted] of facts.requests) {
@@ -154,6 +167,7 @@ function usedShare(used: number, of: number | undefined): number {
 
 function softTaints({ pod }: PodInfo, { node }: NodeState): number {
   let count = 0
+  chargeWork((node!.spec?.taints?.length ?? 0) / 2, TOLERATIONS)
   for (const taint of node!.spec?.taints ?? []) {
     if (taint.effect === 'PreferNoSchedule' && !tolerates(pod.spec.tolerations, taint)) count++
   }

@@ -1,11 +1,20 @@
 /** Node selectors, node affinity, taints. Pure. */
 import type { StringMap } from '../../machinery/object.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import type { Node, NodeRequirement, NodeSelectorTerm, PodSpec, Taint, Toleration } from '../objects.ts'
+
+const NODE_TERMS: Cost = { cause: 'matching node selectors and node affinity', fix: 'use fewer terms and values' }
+export const TOLERATIONS: Cost = {
+  cause: 'matching tolerations with taints',
+  fix: 'use fewer tolerations, or remove taints from the nodes',
+}
 
 /** Whether the pod's node selector and required node affinity allow a node. */
 export function selectsNode(spec: PodSpec, node: Node): boolean {
   const labels = node.metadata.labels ?? {}
-  for (const [key, value] of Object.entries(spec.nodeSelector ?? {})) {
+  const selector = Object.entries(spec.nodeSelector ?? {})
+  chargeWork(1 + 15 * selector.length, NODE_TERMS)
+  for (const [key, value] of selector) {
     if (!Object.hasOwn(labels, key) || labels[key] !== value) return false
   }
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
@@ -24,6 +33,7 @@ export function scoreNodeAffinity(spec: PodSpec, node: Node): number {
 
 /** All requirements of a term; a term without any matches no node. */
 export function matchesTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, node: Node): boolean {
+  chargeWork(3, NODE_TERMS)
   if (matchExpressions.length === 0 && matchFields.length === 0) return false
   const labels = node.metadata.labels ?? {}
   const fields: StringMap = { 'metadata.name': node.metadata.name! }
@@ -34,6 +44,7 @@ export function matchesTerm({ matchExpressions = [], matchFields = [] }: NodeSel
 }
 
 function meets({ key, operator, values = [] }: NodeRequirement, labels: StringMap): boolean {
+  chargeWork(5 + values.length / 4, NODE_TERMS)
   const value = Object.hasOwn(labels, key) ? labels[key]! : undefined
   switch (operator) {
     case 'In':
@@ -58,6 +69,7 @@ function meets({ key, operator, values = [] }: NodeRequirement, labels: StringMa
 const INTEGER = /^-?[0-9]{1,19}$/
 
 export function tolerates(tolerations: readonly Toleration[] | undefined, taint: Taint): boolean {
+  chargeWork(2 + (tolerations?.length ?? 0), TOLERATIONS)
   return (tolerations ?? []).some(({ key = '', operator = 'Equal', value = '', effect = '' }) => {
     if (effect !== '' && effect !== taint.effect) return false
     if (key !== '' && key !== taint.key) return false
@@ -65,6 +77,7 @@ export function tolerates(tolerations: readonly Toleration[] | undefined, taint:
     const own = taint.value ?? ''
     if (operator === 'Equal') return key !== '' && value === own
     if ((operator === 'Gt' || operator === 'Lt') && INTEGER.test(value) && INTEGER.test(own)) {
+      chargeWork(10, TOLERATIONS)
       return operator === 'Gt' ? BigInt(own) > BigInt(value) : BigInt(own) < BigInt(value)
     }
     return false
@@ -73,6 +86,7 @@ export function tolerates(tolerations: readonly Toleration[] | undefined, taint:
 
 /** A taint that keeps the pod off a node. */
 export function findUntoleratedTaint(spec: PodSpec, node: Node): Taint | undefined {
+  chargeWork((node.spec?.taints?.length ?? 0) / 2, TOLERATIONS)
   return node.spec?.taints?.find(
     (taint) => (taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !tolerates(spec.tolerations, taint),
   )

@@ -3,6 +3,9 @@ import type { Node } from '../objects.ts'
 import { type Amounts, amountsOf } from './amounts.ts'
 import { ownResourcesOf } from './tenant-resources.ts'
 import { conflict, type HostPort, type PodInfo } from './pod-info.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
+
+const HOST_PORTS: Cost = { cause: 'comparing host ports', fix: 'use fewer host ports' }
 
 const UNLIMITED_BY_DEFAULT = ['pods', 'cpu', 'memory', 'ephemeral-storage']
 
@@ -59,7 +62,9 @@ export class NodeState {
   }
 
   hasPort(port: HostPort): boolean {
+    chargeWork(2, HOST_PORTS)
     for (const { hostPorts } of this.withHostPorts.values()) {
+      chargeWork(1 + hostPorts.length / 2, HOST_PORTS)
       if (hostPorts.some((taken) => conflict(taken, port))) return true
     }
     return false

@@ -7,9 +7,15 @@ import {
   nothing,
   type LabelSelectorObject,
 } from '../../machinery/selector/labels.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import { controllerOf } from '../meta.ts'
 import type { Pod, PodAffinityTerm, TopologySpreadConstraint } from '../objects.ts'
 import { type Amounts, requestsOf } from './amounts.ts'
+
+export const TOPOLOGY: Cost = {
+  cause: 'comparing affinity and spread terms with other pods',
+  fix: 'use fewer terms in this pod and in the pods that select it',
+}
 
 /** Default requests for scoring a pod that has none, so that such pods are spread too. */
 const LEAST_CPU = 100
@@ -158,6 +164,7 @@ export function termMatches(
   facts: PodInfo,
   labelsOf: (namespace: string) => StringMap | undefined,
 ): boolean {
+  chargeWork(2, TOPOLOGY)
   const inside =
     term.namespaces.has(facts.namespace) ||
     (term.namespaceSelector !== undefined && matchesLabels(term.namespaceSelector, labelsOf(facts.namespace)))

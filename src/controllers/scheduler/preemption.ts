@@ -7,12 +7,15 @@
  * nominated pod.
  */
 import { type LabelSelector, matchesLabels } from '../../machinery/selector/labels.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import { findCondition } from '../conditions.ts'
 import { parseTime } from '../meta.ts'
 import { problemsOf, rivalsOf, type SchedulingContext, findNodeMismatch } from './decision.ts'
 import type { NodeState } from './node-state.ts'
 import type { PodInfo } from './pod-info.ts'
 import { topologyView } from './topology.ts'
+
+const BUDGETS: Cost = { cause: 'checking disruption budgets for a preemption', fix: 'use fewer PodDisruptionBudgets' }
 
 /** The relevant part of a PodDisruptionBudget. Preemption respects budgets if it can, and otherwise violates them. */
 export interface Guard {
@@ -136,6 +139,7 @@ function victimsOn(
 function brokenBy(pods: readonly PodInfo[], guards: readonly Guard[]): ReadonlySet<PodInfo> {
   const out = new Set<PodInfo>()
   if (guards.length === 0) return out
+  chargeWork(pods.length * guards.length, BUDGETS)
   const left = guards.map(({ allowed }) => allowed)
   for (const one of pods) {
     guards.forEach((guard, i) => {

@@ -36,7 +36,11 @@ export class SchedulingQueue {
     return this.#unfit.get(uid) ?? this.#ready.get(uid)
   }
 
-  /** The same, if the pod may be scheduled now. */
+  list(): QueuedPod[] {
+    return [...this.#unfit.values(), ...this.#ready.values()]
+  }
+
+  /** Returns a pod if it may be scheduled now. */
   ready(uid: string): QueuedPod | undefined {
     return this.#ready.get(uid)
   }
@@ -61,9 +65,9 @@ export class SchedulingQueue {
     this.#unfit.delete(uid)
   }
 
-  /** Marks a dequeued pod as unschedulable. */
-  park(waiting: QueuedPod, now: number): void {
-    waiting.notBefore = now + recordFailedAttempt(waiting)
+  /** Marks a dequeued pod as unschedulable. @param holdMs adds to its backoff */
+  park(waiting: QueuedPod, now: number, holdMs = 0): void {
+    waiting.notBefore = now + recordFailedAttempt(waiting) + holdMs
     this.#unfit.set(waiting.pod.metadata.uid!, waiting)
   }
 

@@ -1,6 +1,7 @@
 /** Volume binding in the scheduler: which nodes a pod's claims allow, and what must be bound or provisioned there. */
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import { annotation, controllerOf, keyOf } from '../meta.ts'
 import type { Node, Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
@@ -15,6 +16,11 @@ import {
   type StorageClass,
   type Volume,
 } from '../volumes/objects.ts'
+
+const CLAIMS: Cost = {
+  cause: 'checking its volumes',
+  fix: 'use fewer volumes, or fewer allowedTopologies in their classes',
+}
 
 const quoted = (text: string | undefined): string => JSON.stringify(text ?? '')
 
@@ -79,6 +85,7 @@ export class Volumes {
     return {
       rejection: undefined,
       problem: (node) => {
+        chargeWork(bound.length, CLAIMS)
         if (!bound.every((volume) => isAccessibleFrom(volume, node)))
           return "node(s) didn't match PersistentVolume's node affinity"
         return this.#plan(free, node) === undefined
@@ -89,6 +96,7 @@ export class Volumes {
   }
 
   #claimProblem({ metadata, spec }: Pod, name: string, claim: Claim | undefined): string | undefined {
+    chargeWork(2 * (spec.volumes?.length ?? 0), CLAIMS)
     const isOwn = spec.volumes?.some(
       ({ name: volume, ephemeral }) => ephemeral !== undefined && `${metadata.name}-${volume}` === name,
     )
@@ -132,8 +140,12 @@ export class Volumes {
   #canBeProvisioned(claim: Claim, { metadata }: Node): boolean {
     const { provisioner, allowedTopologies = [] } = this.#classes.get('', classNameOf(claim)) ?? {}
     if (provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner') return false
+    chargeWork(allowedTopologies.length, CLAIMS)
     const isAllowed = ({ matchLabelExpressions = [] }: (typeof allowedTopologies)[number]): boolean =>
-      matchLabelExpressions.every(({ key, values }) => values.includes(metadata.labels?.[key] ?? ''))
+      matchLabelExpressions.every(({ key, values }) => {
+        chargeWork(2 + values.length / 4, CLAIMS)
+        return values.includes(metadata.labels?.[key] ?? '')
+      })
     return allowedTopologies.length === 0 || allowedTopologies.some(isAllowed)
   }
 

@@ -1,9 +1,12 @@
 /** Computes the owners of a StatefulSet's claims from its `persistentVolumeClaimRetentionPolicy`. Pure. */
 import type { OwnerReference } from '../../machinery/object.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import { controllerReference } from '../meta.ts'
 import type { Pod } from '../objects.ts'
 import type { Claim, StatefulSet } from './objects.ts'
 import { isWanted, ordinalOf } from './pods.ts'
+
+const OWNERS: Cost = { cause: 'checking the owners of its claims', fix: 'remove owner references from the claims' }
 
 interface Policy {
   readonly whenDeleted: boolean
@@ -38,6 +41,7 @@ export function claimOwners(claim: Claim, set: StatefulSet, pod: Pod): OwnerRefe
   if (isStale(claim, set, pod)) return undefined
   const policy = policyOf(set)
   const current = owners(claim)
+  chargeWork(20 * current.length, OWNERS)
   const foreign = current.filter((reference) => !ofSet(reference, set) && !ofPod(reference, pod))
   const scaledDown = !isWanted(ordinalOf(pod, set) ?? -1, set)
   const next = [...foreign]
@@ -47,9 +51,9 @@ export function claimOwners(claim: Claim, set: StatefulSet, pod: Pod): OwnerRefe
     if (bySet) next.push(controllerReference('apps/v1', 'StatefulSet', set))
     if (policy.whenScaled && scaledDown) next.push(controllerReference('v1', 'Pod', pod))
   }
-  const same =
-    next.length === current.length &&
-    next.every((one) => current.some(({ uid, controller }) => uid === one.uid && controller === one.controller))
+  const identify = ({ uid, controller }: OwnerReference): string => `${uid} ${controller}`
+  const known = new Set(current.map(identify))
+  const same = next.length === current.length && next.every((one) => known.has(identify(one)))
   return same ? undefined : next
 }
 

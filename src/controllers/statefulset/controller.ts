@@ -2,11 +2,11 @@
 import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
-import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
+import { labelSelectorOf } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
-import { forEachLimited } from '../batches.ts'
+import { forEachLimited, slowStart } from '../batches.ts'
 import { claimObjects } from '../adoption.ts'
-import type { Controller, ControllerContext } from '../contract.ts'
+import type { Controller, ControllerContext, Subject } from '../contract.ts'
 import { findRevisionsToPrune, RevisionHistory, templateOf, type Revision } from '../history.ts'
 import { controllerOf, controllerReference, keyOf, label, sameValue, splitKey } from '../meta.ts'
 import type { Pod } from '../objects.ts'
@@ -16,7 +16,6 @@ import { workloads } from '../resources.ts'
 import { claimOwners, mustWaitFor } from './claims.ts'
 import type { Claim, StatefulSet, StatefulSetStatus } from './objects.ts'
 import {
-  claimsOf,
   identityLabels,
   isCreated,
   isParallel,
@@ -28,8 +27,12 @@ import {
   revisionOf,
   type Layout,
   type Version,
+  buildClaim,
+  listClaimNames,
+  newPod,
 } from './pods.ts'
 import { completeRollout, selectOutdatedPods, statusOf, type Revisions } from './status.ts'
+import { indexSelectors } from '../affected.ts'
 
 export function statefulSetController(context: ControllerContext): Controller {
   return new StatefulSetController(context)
@@ -51,8 +54,13 @@ class StatefulSetController implements Controller {
     this.#recorder = createRecorder(context, 'statefulset-controller', { apiVersion: 'apps/v1', kind: 'StatefulSet' })
   }
 
+  findSubject(key: string): Subject | undefined {
+    return { resource: workloads.statefulsets, key }
+  }
+
   start(): void {
     indexPods(this.#pods)
+    const enqueueAdopters = indexSelectors(this.#context, this.#sets, (set) => labelSelectorOf(set.spec.selector))
     this.#history.start((key) => this.#context.enqueue(key))
     this.#sets.onEvent(({ type, object }) => {
       if (type !== 'delete') this.#context.enqueue(keyOf(object))
@@ -60,7 +68,7 @@ class StatefulSetController implements Controller {
     this.#pods.onEvent((event) => {
       if (event.type === 'update') this.#enqueueOwner(event.old)
       this.#enqueueOwner(event.object)
-      if (controllerOf(event.object) === undefined && event.type !== 'delete') this.#enqueueAdopters(event.object)
+      if (controllerOf(event.object) === undefined && event.type !== 'delete') enqueueAdopters(event.object)
     })
   }
 
@@ -68,14 +76,6 @@ class StatefulSetController implements Controller {
     const owner = controllerOf(pod)
     if (owner?.kind !== 'StatefulSet' || !owner.apiVersion.startsWith('apps/')) return
     this.#context.enqueue(`${pod.metadata.namespace!}/${owner.name}`)
-  }
-
-  #enqueueAdopters(pod: Pod): void {
-    if (pod.metadata.labels === undefined) return
-    for (const set of this.#sets.list(pod.metadata.namespace!)) {
-      const fits = matchesLabels(labelSelectorOf(set.spec.selector), pod.metadata.labels)
-      if (fits && ordinalOf(pod, set) !== undefined) this.#context.enqueue(keyOf(set))
-    }
   }
 
   async reconcile(key: string): Promise<void> {
@@ -149,6 +149,7 @@ class ReconcilePass {
   readonly #recorder: EventRecorder
   readonly #set: StatefulSet
   readonly #layout: Layout
+  readonly #current: Version
   readonly #update: Version
 
   constructor(
@@ -162,6 +163,7 @@ class ReconcilePass {
     this.#context = context
     this.#recorder = recorder
     this.#set = set
+    this.#current = current
     this.#update = update
     this.#layout = layoutOf(set, pods, current, update)
   }
@@ -183,13 +185,22 @@ class ReconcilePass {
     for (const pod of selectOutdatedPods(this.#set, replicas, this.#update.name, now)) await this.#delete(pod)
   }
 
-  /** Runs the steps in order until one stops, or all at once. Returns whether this reconcile is finished. */
+  /**
+   * Runs the steps in order until one stops. For a parallel set, it runs all of them, and those of missing pods with slow
+   * start. Returns whether this reconcile is finished.
+   */
   async #each(pods: readonly Pod[], step: (pod: Pod, index: number) => Promise<boolean>): Promise<boolean> {
     if (!isParallel(this.#set)) {
       for (const [i, pod] of pods.entries()) if (await step(pod, i)) return true
       return false
     }
-    await forEachLimited([...pods.entries()], async ([i, pod]) => void (await step(pod, i)))
+    const advance = async ([i, pod]: [number, Pod]): Promise<void> => void (await step(pod, i))
+    const existing = [...pods.entries()].filter(([, pod]) => isCreated(pod))
+    const missing = [...pods.entries()].filter(([, pod]) => !isCreated(pod))
+    let next = 0
+    const { error } = await slowStart(missing.length, () => advance(missing[next++]!))
+    await forEachLimited(existing, advance)
+    if (error !== undefined) throw error
     return false
   }
 
@@ -227,7 +238,9 @@ class ReconcilePass {
     try {
       await this.#makeClaims(pod)
       const where = { namespace: pod.metadata.namespace! }
-      created = await this.#context.client.create<Pod>(resources.pods, pod, where)
+      const version = revisionOf(pod) === this.#update.name ? this.#update : this.#current
+      const built = newPod(this.#set, ordinalOf(pod, this.#set)!, version)
+      created = await this.#context.client.create<Pod>(resources.pods, built, where)
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) this.#recordEvent('Create', name, error)
       throw error
@@ -260,22 +273,21 @@ class ReconcilePass {
     this.#recordEvent('Update', name!)
   }
 
-  #claims(pod: Pod): Claim[] {
-    return claimsOf(this.#set, ordinalOf(pod, this.#set)!)
+  #claims(pod: Pod): string[] {
+    return listClaimNames(this.#set, ordinalOf(pod, this.#set)!)
   }
 
   async #makeClaims(pod: Pod): Promise<void> {
-    for (const wanted of this.#claims(pod)) {
-      const found = await this.#findClaim(wanted)
-      const name = wanted.metadata.name!
+    for (const [i, name] of this.#claims(pod).entries()) {
+      const found = await this.#findClaim(name)
       if (found !== undefined) {
         if (found.metadata.deletionTimestamp !== undefined) throw new Error(`pvc ${name} is being deleted`)
         continue
       }
       const text = `Create Claim ${name} Pod ${pod.metadata.name!} in StatefulSet ${this.#set.metadata.name!}`
       try {
-        const where = { namespace: wanted.metadata.namespace! }
-        await this.#context.client.create(resources.persistentvolumeclaims, wanted, where)
+        const where = { namespace: this.#set.metadata.namespace! }
+        await this.#context.client.create(resources.persistentvolumeclaims, buildClaim(this.#set, i, name), where)
       } catch (error) {
         if (isReason(error, 'AlreadyExists')) continue
         const why = error instanceof Error ? error.message : String(error)
@@ -306,9 +318,9 @@ class ReconcilePass {
     }
   }
 
-  async #findClaim({ metadata }: Claim): Promise<Claim | undefined> {
-    const where = { namespace: metadata.namespace! }
-    return ignoreNotFound(this.#context.client.get<Claim>(resources.persistentvolumeclaims, metadata.name!, where))
+  async #findClaim(name: string): Promise<Claim | undefined> {
+    const where = { namespace: this.#set.metadata.namespace! }
+    return ignoreNotFound(this.#context.client.get<Claim>(resources.persistentvolumeclaims, name, where))
   }
 
   #recordEvent(verb: 'Create' | 'Update' | 'Delete', pod: string, error?: unknown): void {

@@ -4,9 +4,15 @@ import { controllerReference, label } from '../meta.ts'
 import type { Pod, PodSpec, PodTemplate } from '../objects.ts'
 import { isAvailable } from '../pods.ts'
 import type { Claim, StatefulSet } from './objects.ts'
+import { chargeWork, type Cost, limitBatch } from '../../machinery/work-budget.ts'
+
+const CLAIMS: Cost = { cause: 'checking the claims of its pods', fix: 'use fewer spec.volumeClaimTemplates' }
 
 export const POD_NAME = 'statefulset.kubernetes.io/pod-name'
 const POD_INDEX = 'apps.kubernetes.io/pod-index'
+
+/** Maximum missing pods that one reconcile considers. */
+const BURST = 500
 
 /** Volumes pass through untouched. */
 interface SpecWithVolumes extends PodSpec {
@@ -18,7 +24,7 @@ export function ordinalOf(pod: Pod, set: StatefulSet): number | undefined {
   const prefix = `${set.metadata.name!}-`
   const name = pod.metadata.name!
   const number = name.slice(prefix.length)
-  return name.startsWith(prefix) && /^[0-9]{1,9}$/.test(number) ? Number(number) : undefined
+  return name.startsWith(prefix) && /^[0-9]{1,10}$/.test(number) ? Number(number) : undefined
 }
 
 export function replicasOf(set: StatefulSet): number {
@@ -61,7 +67,7 @@ export interface Version {
 }
 
 export interface Layout {
-  /** By ordinal from the start. Missing pods are placeholders without a phase. */
+  /** By ordinal: the desired pods that exist, and placeholders without a phase for the first that are missing. */
   readonly replicas: Pod[]
   /** Pods outside the desired ordinals, highest first. */
   readonly condemned: Pod[]
@@ -76,10 +82,14 @@ export function layoutOf(set: StatefulSet, pods: readonly Pod[], current: Versio
     if (isWanted(ordinal, set)) byOrdinal.set(ordinal, pod)
     else beyond.push([ordinal, pod])
   }
-  const replicas = Array.from({ length: replicasOf(set) }, (_, i) => {
-    const ordinal = startOf(set) + i
-    return byOrdinal.get(ordinal) ?? newPod(set, ordinal, isOfCurrent(set, ordinal) ? current : update)
-  })
+  const end = startOf(set) + replicasOf(set)
+  let left = limitBatch(BURST)
+  for (let ordinal = startOf(set); ordinal < end && left > 0; ordinal++) {
+    if (byOrdinal.has(ordinal)) continue
+    byOrdinal.set(ordinal, buildPlaceholder(set, ordinal, isOfCurrent(set, ordinal) ? current : update))
+    left--
+  }
+  const replicas = [...byOrdinal].toSorted(([a], [b]) => a - b).map(([, pod]) => pod)
   return { replicas, condemned: beyond.toSorted(([a], [b]) => b - a).map(([, pod]) => pod) }
 }
 
@@ -88,6 +98,15 @@ function isOfCurrent(set: StatefulSet, ordinal: number): boolean {
   const { type, rollingUpdate } = set.spec.updateStrategy ?? {}
   if (rollingUpdate !== undefined) return ordinal < startOf(set) + (rollingUpdate.partition ?? 0)
   return type === 'RollingUpdate' && ordinal < startOf(set) + (set.status?.currentReplicas ?? 0)
+}
+
+/** Copies nothing of the template, which may be large. */
+function buildPlaceholder({ metadata }: StatefulSet, ordinal: number, version: Version): Pod {
+  const labels = { [REVISION_HASH]: version.name }
+  return {
+    metadata: { name: `${metadata.name!}-${ordinal}`, namespace: metadata.namespace!, labels },
+    spec: version.template.spec,
+  }
 }
 
 export function newPod(set: StatefulSet, ordinal: number, version: Version): Pod {
@@ -119,12 +138,12 @@ export function identityLabels(name: string, ordinal: number): Record<string, st
 }
 
 function withClaims(set: StatefulSet, ordinal: number, spec: SpecWithVolumes): PodSpec {
-  const claims = claimsOf(set, ordinal)
+  const claims = listClaimNames(set, ordinal)
   if (claims.length === 0) return spec
   const own = new Set((set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => metadata.name!))
-  const volumes = claims.map(({ metadata }, i) => ({
+  const volumes = claims.map((claimName, i) => ({
     name: set.spec.volumeClaimTemplates![i]!.metadata.name!,
-    persistentVolumeClaim: { claimName: metadata.name! },
+    persistentVolumeClaim: { claimName },
   }))
   const claimed: SpecWithVolumes = {
     ...spec,
@@ -133,17 +152,20 @@ function withClaims(set: StatefulSet, ordinal: number, spec: SpecWithVolumes): P
   return claimed
 }
 
-/** The claims of an ordinal. They outlive its pods. */
-export function claimsOf(set: StatefulSet, ordinal: number): Claim[] {
-  return (set.spec.volumeClaimTemplates ?? []).map(({ metadata, spec = {} }) => ({
+/** The claims of an ordinal, in the order of the templates. They outlive its pods. */
+export function listClaimNames({ metadata, spec }: StatefulSet, ordinal: number): string[] {
+  const templates = spec.volumeClaimTemplates ?? []
+  chargeWork(4 * templates.length, CLAIMS)
+  return templates.map((template) => `${template.metadata.name!}-${metadata.name!}-${ordinal}`)
+}
+
+export function buildClaim(set: StatefulSet, templateIndex: number, name: string): Claim {
+  const { metadata, spec = {} } = set.spec.volumeClaimTemplates![templateIndex]!
+  const labels = { ...metadata.labels, ...set.spec.selector.matchLabels }
+  return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: {
-      ...metadata,
-      name: `${metadata.name!}-${set.metadata.name!}-${ordinal}`,
-      namespace: set.metadata.namespace!,
-      labels: { ...metadata.labels, ...set.spec.selector.matchLabels },
-    },
+    metadata: { ...metadata, name, namespace: set.metadata.namespace!, labels },
     spec,
-  }))
+  }
 }

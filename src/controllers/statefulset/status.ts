@@ -3,7 +3,16 @@ import { scaledValue } from '../deployment/replica-math.ts'
 import type { Pod } from '../objects.ts'
 import { isAvailable, isReady } from '../pods.ts'
 import type { StatefulSet, StatefulSetStatus } from './objects.ts'
-import { isCreated, isParallel, isTerminating, isUnavailable, replicasOf, revisionOf } from './pods.ts'
+import {
+  isCreated,
+  isParallel,
+  isTerminating,
+  isUnavailable,
+  replicasOf,
+  revisionOf,
+  ordinalOf,
+  startOf,
+} from './pods.ts'
 
 export interface Revisions {
   readonly current: string
@@ -59,13 +68,12 @@ export function selectOutdatedPods(set: StatefulSet, replicas: readonly Pod[], u
   if (type !== 'RollingUpdate') return []
   const partition = rollingUpdate?.partition ?? 0
   const most = Math.max(1, scaledValue(rollingUpdate?.maxUnavailable ?? 1, replicasOf(set), false))
-  const isOld = (pod: Pod): boolean => revisionOf(pod) !== update && !isTerminating(pod)
-  const missing = replicas.filter((pod) => isUnavailable(pod, set, now))
-  const old = replicas.slice(partition).toReversed().filter(isOld)
-  const budget = most - missing.length
+  const isOld = (pod: Pod): boolean => isCreated(pod) && revisionOf(pod) !== update && !isTerminating(pod)
+  const old = replicas.filter((pod) => isOld(pod) && ordinalOf(pod, set)! >= startOf(set) + partition).toReversed()
+  const available = replicas.filter((pod) => !isUnavailable(pod, set, now)).length
+  const budget = most - (replicasOf(set) - available)
   if (!isParallel(set)) return budget <= 0 ? [] : old.slice(0, budget)
   // A pod that is already unavailable does not use up the budget.
-  if (budget <= 0 && !missing.some(isOld)) return []
   const broken = old.filter((pod) => isUnavailable(pod, set, now))
   const running = old.filter((pod) => !isUnavailable(pod, set, now))
   return [...broken, ...running.slice(0, Math.max(0, budget))]

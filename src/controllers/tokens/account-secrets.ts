@@ -5,6 +5,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { CertificateAuthority } from '../certificate-authority.ts'
 import type { ControllerFactory } from '../contract.ts'
 import { keyOf, splitKey } from '../meta.ts'
+import { enqueueFound, listKeys } from '../affected.ts'
 
 const TYPE = 'kubernetes.io/service-account-token'
 const NAME = 'kubernetes.io/service-account.name'
@@ -26,11 +27,12 @@ export function accountSecrets({ ca, sign }: AccountSecretsOptions): ControllerF
     const isOurs = (secret: KubeObject): boolean => secret['type'] === TYPE
     const ofAccount = (account: KubeObject): void => {
       const { namespace = '', name } = account.metadata
-      for (const secret of secrets.list(namespace))
-        if (isOurs(secret) && secret.metadata.annotations?.[NAME] === name) context.enqueue(keyOf(secret))
+      const isOwn = (secret: KubeObject): boolean => isOurs(secret) && secret.metadata.annotations?.[NAME] === name
+      enqueueFound(context, secrets, namespace, () => secrets.list(namespace, TYPE).filter(isOwn))
     }
     return {
       name: 'serviceaccount-token',
+      findSubject: (key) => ({ resource: resources.secrets, key }),
       start() {
         secrets.onEvent(({ type, object }) => {
           if (type !== 'delete' && isOurs(object)) context.enqueue(keyOf(object))
@@ -38,9 +40,7 @@ export function accountSecrets({ ca, sign }: AccountSecretsOptions): ControllerF
         accounts.onEvent(({ type, object }) => {
           if (type !== 'update') ofAccount(object)
         })
-        ca.onRenewal(() => {
-          for (const secret of secrets.list()) if (isOurs(secret)) context.enqueue(keyOf(secret))
-        })
+        ca.onRenewal(() => listKeys(secrets, '').forEach((key) => context.enqueue(key)))
       },
       async reconcile(key) {
         if (!accounts.synced) await accounts.ready()

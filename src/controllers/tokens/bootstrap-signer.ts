@@ -7,7 +7,13 @@ import { isExpired } from '../../apiserver/authn/bootstrap-token.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
+
+const SIGNATURES: Cost = {
+  cause: 'signing it with each bootstrap token',
+  fix: 'make its kubeconfig smaller, or delete unused tokens',
+}
 
 const TOKENS = 'kube-system'
 const TYPE = 'bootstrap.kubernetes.io/token'
@@ -24,6 +30,7 @@ export function bootstrapSigner(context: ControllerContext): Controller {
   const secrets = client.informer(resources.secrets)
   return {
     name: 'bootstrap-signer',
+    findSubject: () => ({ resource: resources.configmaps, key: `${INFO.namespace}/${INFO.name}` }),
     start() {
       maps.onEvent(({ type, object: { metadata } }) => {
         const { namespace, name } = metadata
@@ -40,7 +47,7 @@ export function bootstrapSigner(context: ControllerContext): Controller {
       const data = (map?.['data'] ?? {}) as Data
       const content = data[CONTENT]
       if (map === undefined || content === undefined) return
-      const wanted = signed(data, content, secrets.list(TOKENS), context.now())
+      const wanted = signed(data, content, secrets.list(TOKENS, TYPE), context.now())
       if (sameData(data, wanted)) return
       await client
         .update(resources.configmaps, { ...map, data: wanted }, { namespace: INFO.namespace })
@@ -78,6 +85,7 @@ function signingToken(secret: KubeObject, now: number): { readonly id: string; r
 /** A detached JWS signed with HS256: RFC 7515, appendix F. */
 export function detachedSignature(content: string, id: string, secret: string): string {
   const encoded = (text: string): string => Buffer.from(text).toString('base64url')
+  chargeWork(400 + content.length / 4, SIGNATURES)
   const head = encoded(JSON.stringify({ alg: 'HS256', kid: id }))
   const signature = createHmac('sha256', secret)
     .update(`${head}.${encoded(content)}`)

@@ -44,7 +44,7 @@ export function legacyTokenCleaner({
       },
       async reconcile() {
         waiting = false
-        const tokens = secrets.list().filter((secret) => secret['type'] === TYPE)
+        const tokens = secrets.list('', TYPE).filter((secret) => secret['type'] === TYPE)
         if (tokens.length === 0) return
         again(interval)
         await new Scan(context, period).at(tokens)

@@ -5,7 +5,7 @@ import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
-import type { Controller, ControllerContext } from '../contract.ts'
+import type { Controller, ControllerContext, Subject } from '../contract.ts'
 import { annotation, keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Pod } from '../objects.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
@@ -20,6 +20,7 @@ import {
   type StorageClass,
   type Volume,
 } from './objects.ts'
+import { enqueueFound } from '../affected.ts'
 
 /** The index of unbound and lost claims. */
 const WAITING = 'waiting'
@@ -72,6 +73,11 @@ class Binder implements Controller {
     this.#aboutVolumes = createRecorder(context, this.name, { apiVersion: 'v1', kind: 'PersistentVolume' })
   }
 
+  findSubject(key: string): Subject | undefined {
+    const resource = key.startsWith('claim:') ? resources.persistentvolumeclaims : resources.persistentvolumes
+    return { resource, key: key.slice(key.indexOf(':') + 1) }
+  }
+
   start(): void {
     this.#claims.onEvent(({ type, object }) => {
       if (type !== 'delete') this.#reconcileClaim(keyOf(object))
@@ -98,7 +104,8 @@ class Binder implements Controller {
   }
 
   #recheckWaiting(): void {
-    for (const claim of this.#claims.byIndex(WAITING, 'yes')) this.#reconcileClaim(keyOf(claim))
+    const find = (): Claim[] => this.#claims.byIndex(WAITING, 'yes')
+    enqueueFound(this.#context, this.#claims, '', find, (key) => this.#reconcileClaim(key))
   }
 
   async reconcile(key: string): Promise<void> {

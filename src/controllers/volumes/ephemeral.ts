@@ -19,6 +19,7 @@ export function ephemeralVolumes(context: ControllerContext): Controller {
   const recorder = createRecorder(context, 'ephemeral_volume', { apiVersion: 'v1', kind: 'Pod' })
   return {
     name: 'ephemeral-volume',
+    findSubject: (key) => ({ resource: resources.pods, key }),
     start() {
       pods.onEvent(({ type, object }) => {
         if (type === 'add' && volumesOf(object).length > 0) context.enqueue(keyOf(object))

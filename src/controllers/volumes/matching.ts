@@ -1,9 +1,15 @@
 /** Matches volumes to claims. Pure. */
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
+import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import type { Node } from '../objects.ts'
 import { amountOf } from '../scheduler/amounts.ts'
 import { matchesTerm } from '../scheduler/node-affinity.ts'
 import { classNameOf, type Claim, type Volume } from './objects.ts'
+
+const VOLUMES: Cost = {
+  cause: 'matching volumes with claims',
+  fix: 'list each access mode once, or delete unused PersistentVolumes',
+}
 
 /** Whether a volume is bound or pre-bound to a claim. */
 export function isReservedFor({ spec: { claimRef } }: Volume, { metadata }: Claim): boolean {
@@ -21,8 +27,12 @@ export const requestedSize = ({ spec }: Claim): number =>
 
 const modeOf = ({ spec }: Volume | Claim): string => spec.volumeMode ?? 'Filesystem'
 const attributesOf = ({ spec }: Volume | Claim): string => spec.volumeAttributesClassName ?? ''
-const hasModes = (volume: Volume, claim: Claim): boolean =>
-  (claim.spec.accessModes ?? []).every((mode) => volume.spec.accessModes?.includes(mode) === true)
+
+function hasModes(volume: Volume, claim: Claim): boolean {
+  const [offered = [], wanted = []] = [volume.spec.accessModes, claim.spec.accessModes]
+  chargeWork(1 + (offered.length * wanted.length) / 8, VOLUMES)
+  return wanted.every((mode) => offered.includes(mode))
+}
 
 /** Whether a volume is accessible from a node. */
 export function isAccessibleFrom({ spec }: Volume, node: Node): boolean {
@@ -60,6 +70,7 @@ export function findVolume(
   const parsed = selector === undefined ? undefined : labelSelectorOf(selector)
   let best: Volume | undefined
   for (const volume of volumes) {
+    chargeWork(20, VOLUMES)
     const { metadata, spec, status } = volume
     if (taken?.has(metadata.name!) === true || metadata.deletionTimestamp !== undefined) continue
     if (modeOf(volume) !== modeOf(claim) || attributesOf(volume) !== attributesOf(claim)) continue

@@ -1,6 +1,10 @@
 /** ResourceQuota scopes, which select the objects that a quota applies to. Pure. */
 import { qosClass } from '../kinds/pod/qos.ts'
 import type { KubeObject } from '../object.ts'
+import { chargeWork, type Cost } from '../work-budget.ts'
+import { MAX_DECODED_BYTES, measureSize } from '../codec/decoded-size.ts'
+
+const SCOPES: Cost = { cause: 'matching the scopes of the quota', fix: 'use fewer scopes and values' }
 
 export interface Scope {
   readonly scopeName: string
@@ -17,6 +21,7 @@ export function scopesOf(quota: KubeObject): Scope[] {
 
 export function podFits(scope: Scope, pod: KubeObject): boolean {
   const spec = pod['spec'] ?? {}
+  chargeWork(estimateScopeSteps(scope, spec), SCOPES)
   switch (scope.scopeName) {
     case 'Terminating':
       return (spec.activeDeadlineSeconds ?? -1) >= 0
@@ -33,6 +38,14 @@ export function podFits(scope: Scope, pod: KubeObject): boolean {
     default:
       return false
   }
+}
+
+/** A scope may read every container or every affinity term. */
+function estimateScopeSteps({ scopeName }: Scope, spec: KubeObject['spec']): number {
+  if (scopeName === 'CrossNamespacePodAffinity') return measureSize(spec.affinity, MAX_DECODED_BYTES) / 8
+  if (!scopeName.endsWith('BestEffort')) return 5
+  const holders = [spec, ...(spec.containers ?? []), ...(spec.initContainers ?? [])] as { resources?: object }[]
+  return holders.reduce((steps, { resources }) => steps + measureSize(resources, MAX_DECODED_BYTES) / 2, 0)
 }
 
 export function claimFits(scope: Scope, claim: KubeObject): boolean {
@@ -55,6 +68,7 @@ export function claimClass(claim: KubeObject): string {
 }
 
 function named({ operator, values = [] }: Scope, names: readonly string[]): boolean {
+  chargeWork(10 + values.length / 4, SCOPES)
   switch (operator) {
     case 'Exists':
       return names.length > 0

@@ -1,4 +1,10 @@
 /** Local time in the zones of the IANA data base. */
+import { chargeWork, type Cost } from '../work-budget.ts'
+
+const ZONES: Cost = {
+  cause: 'searching the schedule in its time zone',
+  fix: 'use a schedule that is due more often, or UTC',
+}
 
 const FORMATS = new Map<string, Intl.DateTimeFormat | undefined>()
 /** Tenants choose zone names, so the cache is bounded. */
@@ -44,6 +50,7 @@ export function offsetAt(zone: string, milliseconds: number): number {
   if (zone === 'UTC') return 0
   const format = formatOf(zone)
   if (format === undefined) return 0
+  chargeWork(400, ZONES)
   const whole = Math.floor(milliseconds / 1000) * 1000
   const fields = new Map<string, number>()
   for (const { type, value } of format.formatToParts(whole)) fields.set(type, Number(value))

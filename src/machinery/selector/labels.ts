@@ -6,6 +6,12 @@ import { isLabelValue, isQualifiedName } from '../names.ts'
 import type { StringMap } from '../object.ts'
 import { lex } from './lexer.ts'
 import type { Token } from './lexer.ts'
+import { chargeWork, type Cost } from '../work-budget.ts'
+
+const SELECTORS: Cost = {
+  cause: 'matching label selectors',
+  fix: 'use shorter selectors, or spread the objects over more namespaces',
+}
 
 /** A selector that cannot be read. API servers report it as 400 BadRequest. */
 export class SelectorError extends Error {
@@ -33,6 +39,10 @@ export interface LabelSelector {
 export const everything: LabelSelector = { requirements: [] }
 export const nothing: LabelSelector = { requirements: [], nothing: true }
 
+/** The work of checking and sorting the parts of a selector. */
+const REQUIREMENT_STEPS = 30
+const VALUE_STEPS = 10
+
 const BINARY = 'in, notin, =, ==, !=, gt, lt'
 const INTEGER = /^[+-]?[0-9]+$/
 
@@ -48,6 +58,7 @@ const list = (values: readonly string[]): string =>
 
 /** Checks what upstream's NewRequirement checks. @throws SelectorError with all problems, as an aggregate prints them. */
 function requirement(key: string, operator: LabelOperator, values: readonly string[]): LabelRequirement {
+  chargeWork(REQUIREMENT_STEPS + VALUE_STEPS * values.length, SELECTORS)
   const problems: string[] = []
   const invalid = (path: string, value: string, detail: string): void => {
     problems.push(`${path}: Invalid value: ${value}: ${detail}`)
@@ -228,6 +239,7 @@ export function labelSelectorOf(object: LabelSelectorObject | null | undefined):
 export function labelSelectorFromMap(labels: Readonly<Record<string, string>> | null | undefined): LabelSelector {
   const entries = Object.entries(labels ?? {})
   if (entries.length === 0) return everything
+  chargeWork(REQUIREMENT_STEPS * entries.length, SELECTORS)
   const out = entries.map(([key, value]): LabelRequirement => ({ key, operator: '=', values: [value] }))
   return { requirements: out.sort(byKey) }
 }
@@ -258,8 +270,15 @@ function holds({ key, operator, values }: LabelRequirement, labels: StringMap | 
 
 export function matchesLabels(selector: LabelSelector, labels: StringMap | null | undefined): boolean {
   if (selector.nothing === true) return false
-  for (const one of selector.requirements) if (!holds(one, labels ?? undefined)) return false
-  return true
+  let steps = 1
+  let matches = true
+  for (const one of selector.requirements) {
+    steps += 2 + (one.values.length >> 2)
+    matches = holds(one, labels ?? undefined)
+    if (!matches) break
+  }
+  chargeWork(steps, SELECTORS)
+  return matches
 }
 
 /** Whether a selector has no requirement at all, and so matches every object. */
