@@ -50,7 +50,11 @@ import { MAX_DEPTH } from '../../src/machinery/codec/json.ts'
 import { CONTAINER_BYTES, MAX_DECODED_BYTES, SCALAR_BYTES } from '../../src/machinery/codec/decoded-size.ts'
 import { MAX_RESPONSE_BYTES } from '../../src/apiserver/response-size.ts'
 import { MAX_FILE_EXPANSION } from '../../src/machinery/codec/user-file.ts'
-import { MAX_WORK_STEPS } from '../../src/machinery/work-budget.ts'
+import { DECODED_BYTES_PER_STEP, MAX_OUTPUT_BYTES, MAX_WORK_STEPS } from '../../src/machinery/work-budget.ts'
+import { MAX_SELECTOR_BYTES } from '../../src/controllers/autoscaler/controller.ts'
+import { HOLD_MS_PER_KEY, MAX_HELD_BYTES, MAX_HOLD_MS, MAX_TICK_STEPS } from '../../src/controllers/budget.ts'
+import { OVER_BUDGET_RETRY_MS } from '../../src/controllers/engine.ts'
+import { PART_BYTES } from '../../src/apiserver/http/request-memory.ts'
 import { MAX_OPTIONS_BYTES } from '../../src/apiserver/http/body.ts'
 import { MAX_SLICE_ADDRESSES } from '../../src/dns/view.ts'
 import { MAX_QUERY_STEPS } from '../../src/dns/answerer.ts'
@@ -166,6 +170,26 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     '413 Request Entity Too Large',
   ],
   [
+    'Work of one reconciliation by a built-in controller, of scheduling one pod, or of one translation by the syncer',
+    `${number(MAX_WORK_STEPS)} steps, which also suffice to decode about ${Math.floor((MAX_WORK_STEPS * DECODED_BYTES_PER_STEP) / 2 ** 20)} MiB of stored objects`,
+    `A \`WorkBudgetExceeded\` event names the cause, and other objects continue. A controller ignores changes of the object for up to ${MAX_HOLD_MS / 1000} s, plus ${HOLD_MS_PER_KEY / 1000} s for each other such object, and tries again ${OVER_BUDGET_RETRY_MS / 1000} s later`,
+  ],
+  [
+    'Decoded size of the objects that one reconciliation writes',
+    `${mebibytes(MAX_OUTPUT_BYTES)}, and ${mebibytes(MAX_DECODED_BYTES)} for each`,
+    'A `WorkBudgetExceeded` event; workload controllers stay below the total by creating pods in batches',
+  ],
+  [
+    'Concurrent reconciliations of one virtual cluster',
+    `${mebibytes(MAX_HELD_BYTES)} of objects that they have decoded or are writing, and ${number(MAX_TICK_STEPS)} steps in one event-loop tick`,
+    'Further large reconciliations start again within a second',
+  ],
+  [
+    'Label selector of the target of a HorizontalPodAutoscaler',
+    `${MAX_SELECTOR_BYTES >> 10} KiB`,
+    'A `WorkBudgetExceeded` event, and the target is not scaled',
+  ],
+  [
     'Evaluation of all validating, or all mutating, admission policies for one write',
     `${MAX_EVALUATION_MS / 1000} s, in slices between the requests of other clusters`,
     '504 Gateway Timeout',
@@ -176,7 +200,7 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
   ['Open connections', number(transportLimits.connections), '429 with `Retry-After`, and the connection is closed'],
   [
     'Memory of open connections and watches',
-    `${mebibytes(MIN_GUARANTEED_BYTES)} guaranteed, ${mebibytes(GUARANTEED_BYTES)} unless the manager has very many, and more from a shared pool`,
+    `${mebibytes(MIN_GUARANTEED_BYTES)} guaranteed, ${mebibytes(GUARANTEED_BYTES)} unless the manager has very many, and more from a shared pool; each term of a long selector counts ${PART_BYTES} bytes, also in a list`,
     '429 with `Retry-After`',
   ],
   [

@@ -208,7 +208,7 @@ The manager records a burst of ${EVENT_BURST} events for each virtual cluster an
 ${table(['Reason', 'Meaning'], Object.entries(EVENT_REASONS))}
 ## Events in a virtual cluster
 
-The syncer records these on the tenant's objects.
+The syncer records these on the tenant's objects. The built-in controllers also record \`WorkBudgetExceeded\` for a reconciliation that needs too much work.
 
 ${table(['Reason', 'Meaning'], Object.entries(SYNCER_EVENT_REASONS))}
 ## Fields that are not synced
