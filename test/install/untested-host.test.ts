@@ -29,6 +29,7 @@ test('install and the manager warn about a newer host', async () => {
     applyInstallation(host, resolveOptions({}), {
       namespaceObject: { metadata: { name: 'default' } },
       version: '0.1.0',
+      chosen: {},
       dryRun: true,
     })
 
