@@ -9,7 +9,7 @@ export function ownBytes(text: string): Buffer {
 }
 
 /** Returns a copy that shares its memory with no other buffer. */
-export function copyBytes(source: Buffer): Buffer {
+export function copyBytes(source: Uint8Array): Buffer {
   const bytes = Buffer.allocUnsafeSlow(source.length)
   bytes.set(source)
   return bytes

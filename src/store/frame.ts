@@ -71,6 +71,18 @@ export function* readRows(buffer: Buffer): Generator<Row> {
   }
 }
 
+/** Returns the keyspaces that have rows in a buffer. It reads only the headers. */
+export function listRanges(buffer: Buffer): Set<number> {
+  const ranges = new Set<number>()
+  for (
+    let at = 0;
+    at < buffer.length;
+    at += rowSize(buffer.readUInt32LE(at + 4), Math.max(0, buffer.readInt32LE(at + 8)))
+  )
+    ranges.add(buffer.readUInt32LE(at))
+  return ranges
+}
+
 /** Returns a copy of the last row's key, or an empty key if there is no row. A view would send all rows to a worker thread. */
 export function copyLastKey(buffer: Buffer): Uint8Array {
   let [key, value] = [0, 0]

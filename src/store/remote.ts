@@ -1,35 +1,43 @@
 /**
- * A backend across a channel of JSON messages. A dedicated control plane commits through its manager this way, so it
- * needs neither the database's credentials nor a connection of its own. Bytes travel as base64.
+ * A backend across a channel of messages. A dedicated control plane commits through its manager this way, and a worker
+ * through its supervisor, so neither needs the database's credentials or a connection of its own.
  */
 import {
   UnknownOutcomeError,
   type Backend,
   type Committed,
+  type CopyRequest,
+  type CopyResult,
   type Opened,
   type Page,
   type RangeRecord,
 } from './backend.ts'
 import { copyBytes } from './bytes.ts'
+import type { RangeSummary } from './contract.ts'
 import { StoreError, type StoreErrorCode } from './error.ts'
 import type { Usage } from './usage.ts'
 
 /** One end of a channel, such as a ChildProcess. The channel may carry other messages too. */
 export interface MessagePort {
   readonly connected: boolean
+  /** Whether messages may contain bytes. @default they are JSON, and bytes travel as base64 */
+  readonly isBinary?: boolean
   send(message: object, callback: (error: Error | null) => void): unknown
   on(event: 'message' | 'disconnect', listener: (message: unknown) => void): unknown
 }
+
+type WireBytes = string | Uint8Array
 
 type Call =
   | {
       readonly method: 'commit'
       readonly opens: readonly RangeRecord[]
-      readonly rows: string
+      readonly rows: WireBytes
       readonly drops: readonly string[]
     }
   | { readonly method: 'page'; readonly range: number; readonly after: string }
-  | { readonly method: 'measure'; readonly id: string }
+  | { readonly method: 'measure' | 'describe'; readonly id: string }
+  | { readonly method: 'copy'; readonly request: CopyRequest }
   | { readonly method: 'ids' | 'check' }
 
 interface WireError {
@@ -37,7 +45,7 @@ interface WireError {
   readonly message: string
 }
 
-type Wire<T extends Page> = Omit<T, 'rows'> & { readonly rows: string }
+type Wire<T extends Page> = Omit<T, 'rows'> & { readonly rows: WireBytes }
 
 interface WireCommitted {
   readonly opened: readonly Wire<Opened>[]
@@ -58,8 +66,13 @@ interface Response {
 
 export const isStoreRequest = (message: unknown): message is Request => Object.hasOwn(message as object, 'storeRequest')
 
-const encode = (buffer: ArrayBufferLike, length?: number): string => Buffer.from(buffer, 0, length).toString('base64')
-const decode = (text: string): ArrayBuffer => copyBytes(Buffer.from(text, 'base64')).buffer as ArrayBuffer
+function encode({ isBinary }: MessagePort, buffer: ArrayBufferLike, length?: number): WireBytes {
+  return isBinary === true ? new Uint8Array(buffer, 0, length) : Buffer.from(buffer, 0, length).toString('base64')
+}
+
+function decode(bytes: WireBytes): ArrayBuffer {
+  return copyBytes(bytes instanceof Uint8Array ? bytes : Buffer.from(bytes, 'base64')).buffer as ArrayBuffer
+}
 
 function encodeError(error: unknown): WireError {
   return error instanceof StoreError
@@ -67,9 +80,9 @@ function encodeError(error: unknown): WireError {
     : { code: 'failed', message: String(error) }
 }
 
-function encodeCommitted({ opened, rejected = new Map() }: Committed): WireCommitted {
+function encodeCommitted(port: MessagePort, { opened, rejected = new Map() }: Committed): WireCommitted {
   return {
-    opened: opened.map((one) => ({ ...one, rows: encode(one.rows) })),
+    opened: opened.map((one) => ({ ...one, rows: encode(port, one.rows) })),
     rejected: [...rejected].map(([number, error]) => [number, encodeError(error)]),
   }
 }
@@ -92,31 +105,40 @@ export function serveBackend(backend: Backend, port: MessagePort): void {
       send({ storeResponse, result: await work })
     } catch (error) {
       send({ storeResponse, error: encodeError(error) })
-      if (error instanceof UnknownOutcomeError) await respond(storeResponse, error.outcome.then(encodeCommitted))
+      if (!(error instanceof UnknownOutcomeError)) return
+      const outcome = error.outcome.then((committed) => encodeCommitted(port, committed))
+      await respond(storeResponse, outcome)
     }
   }
   port.on('message', (message) => {
-    if (isStoreRequest(message)) void respond(message.storeRequest, execute(backend, message.call))
+    if (isStoreRequest(message)) void respond(message.storeRequest, execute(backend, port, message.call))
   })
 }
 
-async function execute(backend: Backend, call: Call): Promise<unknown> {
+async function execute(backend: Backend, port: MessagePort, call: Call): Promise<unknown> {
   switch (call.method) {
     case 'commit': {
       const buffer = decode(call.rows)
       const { opens, drops } = call
-      return encodeCommitted(await backend.commit({ opens, rows: { buffer, length: buffer.byteLength }, drops }))
+      return encodeCommitted(port, await backend.commit({ opens, rows: { buffer, length: buffer.byteLength }, drops }))
     }
     case 'page': {
       const { rows, more } = await backend.page(call.range, Buffer.from(call.after, 'base64'))
-      return { rows: encode(rows), more }
+      return { rows: encode(port, rows), more }
     }
     case 'measure':
       return backend.measure(call.id)
+    case 'describe':
+      return (backend.describe ?? rejectConfined).call(backend, call.id)
+    case 'copy':
+      return (backend.copy ?? rejectConfined).call(backend, call.request)
     default:
       return call.method === 'ids' ? backend.ids() : backend.check()
   }
 }
+
+const rejectConfined = (): Promise<never> =>
+  Promise.reject(new StoreError('failed', 'this store has only one keyspace'))
 
 /** Returns the backend that the other end of a channel serves. @param onFenced see the StoreError `fenced` */
 export function connectBackend(port: MessagePort, onFenced: (error: StoreError) => void): Backend {
@@ -160,7 +182,7 @@ export function connectBackend(port: MessagePort, onFenced: (error: StoreError) 
       return closed !== undefined
     },
     commit: ({ opens, rows, drops }) =>
-      request({ method: 'commit', opens, rows: encode(rows.buffer, rows.length), drops }).then(finishCommit),
+      request({ method: 'commit', opens, rows: encode(port, rows.buffer, rows.length), drops }).then(finishCommit),
     async page(range, after) {
       const page = (await request({
         method: 'page',
@@ -171,6 +193,8 @@ export function connectBackend(port: MessagePort, onFenced: (error: StoreError) 
     },
     ids: () => request({ method: 'ids' }) as Promise<readonly string[]>,
     measure: (id) => request({ method: 'measure', id }) as Promise<Usage>,
+    describe: (id) => request({ method: 'describe', id }) as Promise<RangeSummary | undefined>,
+    copy: (copy) => request({ method: 'copy', request: copy }) as Promise<CopyResult>,
     check: async () => void (await request({ method: 'check' })),
     close: () => Promise.resolve(),
   }

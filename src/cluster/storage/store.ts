@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import type { Backend } from '../../store/backend.ts'
 import type { Store } from '../../store/contract.ts'
 import { StoreError } from '../../store/error.ts'
 import { readMovedMarker } from './moved.ts'
@@ -44,14 +45,17 @@ export function getFileLocation(file: string): string | undefined {
 }
 
 /** @param now milliseconds since the epoch */
-export async function openStore(
-  { store, dataDir, loopCommits = 0, essentialKeyspace }: StoreChoice,
-  now: () => number = Date.now,
-): Promise<Store> {
-  if (store === 'memory') return (await import('../../store/memory.ts')).memoryStore({ now })
+export async function openStore(choice: StoreChoice, now: () => number = Date.now): Promise<Store> {
+  if (choice.store === 'memory') return (await import('../../store/memory.ts')).memoryStore({ now })
+  const [backend, { durableStore }] = await Promise.all([openStoreFile(choice), import('../../store/durable.ts')])
+  return durableStore(backend, { now })
+}
+
+/** Opens the SQLite file of a data directory. @throws StoreError */
+export async function openStoreFile({ dataDir, loopCommits = 0, essentialKeyspace }: StoreChoice): Promise<Backend> {
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
-  const { sqliteStore } = await import('../../store/sqlite.ts')
-  const opened = await sqliteStore({ file: join(dataDir, STORE_FILE), loopCommits, essentialKeyspace, now })
+  const { sqliteBackend } = await import('../../store/sqlite.ts')
+  const opened = await sqliteBackend({ file: join(dataDir, STORE_FILE), loopCommits, essentialKeyspace })
   // A migration writes the marker while it has the file open, so only a check after opening is reliable.
   if (readMovedMarker(dataDir) === undefined) return opened
   await opened.close()

@@ -1,9 +1,10 @@
 /**
- * JSON messages and calls in both directions over one connection. Each frame is a 32-bit length and that many bytes; an
+ * Messages and calls in both directions over one connection. Each frame is a 32-bit length and that many bytes; an
  * empty frame is a heartbeat. Anything malformed closes the link.
  */
 import { EventEmitter } from 'node:events'
 import type { Duplex } from 'node:stream'
+import { deserialize, serialize } from 'node:v8'
 import { every, type Clock } from '../../../client/clock.ts'
 import { FlagsRejectedError } from '../../../cluster/startup/errors.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
@@ -48,9 +49,24 @@ function decodeError(message: string, code: ErrorCode | undefined): Error {
   return code === 'flags' ? new FlagsRejectedError(message) : new Error(message)
 }
 
+function encodeJson(frame: Frame): Buffer {
+  const text = JSON.stringify(frame)
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + Buffer.byteLength(text))
+  bytes.writeUInt32BE(bytes.write(text, HEADER_BYTES))
+  return bytes
+}
+
+function encodeBinary(frame: Frame): Buffer {
+  const body = serialize(frame)
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + body.length)
+  bytes.writeUInt32BE(body.copy(bytes, HEADER_BYTES))
+  return bytes
+}
+
 export class Link<Remote extends Methods<Remote>> extends EventEmitter implements MessagePort {
   /** Resolves with the reason. */
   readonly closed: Promise<string>
+  readonly isBinary: boolean
   readonly #socket: Duplex
   readonly #clock: Clock
   readonly #pending = new Map<number, PromiseWithResolvers<unknown>>()
@@ -63,13 +79,17 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
   #neededBytes = HEADER_BYTES
   #reason: string | undefined
 
-  /** @param medium a `pipe` closes when the other process exits, so it needs no heartbeats */
-  constructor(socket: Duplex, clock: Clock, medium: 'network' | 'pipe' = 'network') {
+  /**
+   * @param medium a `pipe` closes when the other process exits, so it needs no heartbeats. A `binary` pipe leads to the same
+   * program: its frames have V8's format instead of JSON, and carry the data of many clusters, so they have no size limit.
+   */
+  constructor(socket: Duplex, clock: Clock, medium: 'network' | 'pipe' | 'binary' = 'network') {
     super()
+    this.isBinary = medium === 'binary'
     this.#socket = socket
     this.#clock = clock
     const stopHeartbeats =
-      medium === 'pipe' ? undefined : every(clock, HEARTBEAT_INTERVAL_MS, () => this.#sendHeartbeat())
+      medium === 'network' ? every(clock, HEARTBEAT_INTERVAL_MS, () => this.#sendHeartbeat()) : undefined
     socket.on('error', (error) => this.destroy(error.message))
     socket.on('data', (chunk: Buffer) => {
       try {
@@ -114,7 +134,7 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
     this.#write({ call: { method, parameter } })
   }
 
-  /** A call that times out closes the link. */
+  /** A call that times out closes the link. @param timeoutMs may be Infinity */
   async call<K extends keyof Remote & string>(
     method: K,
     parameter: Parameters<Remote[K]>[0],
@@ -123,15 +143,14 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
     const id = ++this.#lastCall
     const reply = Promise.withResolvers<unknown>()
     this.#pending.set(id, reply)
-    const cancel = this.#clock.after(timeoutMs, () =>
-      this.destroy(`the other side has not responded to ${method} for ${timeoutMs / 1000} s`),
-    )
+    const expire = (): void => this.destroy(`the other side has not responded to ${method} for ${timeoutMs / 1000} s`)
+    const cancel = timeoutMs === Infinity ? undefined : this.#clock.after(timeoutMs, expire)
     try {
       if (!this.#write({ call: { id, method, parameter } }))
         reply.reject(new Error(this.#reason ?? 'the link is closed'))
       return (await reply.promise) as Awaited<ReturnType<Remote[K]>>
     } finally {
-      cancel()
+      cancel?.()
       this.#pending.delete(id)
     }
   }
@@ -152,12 +171,10 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
   }
 
   #write(frame: Frame): boolean {
-    if (this.backlogBytes > MAX_BACKLOG_BYTES) this.destroy('the other side does not read its messages')
+    if (!this.isBinary && this.backlogBytes > MAX_BACKLOG_BYTES)
+      this.destroy('the other side does not read its messages')
     if (!this.connected) return false
-    const text = JSON.stringify(frame)
-    const bytes = Buffer.allocUnsafe(HEADER_BYTES + Buffer.byteLength(text))
-    bytes.writeUInt32BE(bytes.write(text, HEADER_BYTES))
-    this.#socket.write(bytes)
+    this.#socket.write(this.isBinary ? encodeBinary(frame) : encodeJson(frame))
     return true
   }
 
@@ -168,13 +185,14 @@ export class Link<Remote extends Methods<Remote>> extends EventEmitter implement
     while (this.#bufferedBytes >= this.#neededBytes && !this.#socket.destroyed) {
       const bytes = this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks)
       const end = HEADER_BYTES + bytes.readUInt32BE()
-      if (end > MAX_FRAME_BYTES) throw new RangeError(`it has ${end} bytes`)
+      if (end > MAX_FRAME_BYTES && !this.isBinary) throw new RangeError(`it has ${end} bytes`)
       const isComplete = bytes.length >= end
       this.#chunks = [isComplete ? bytes.subarray(end) : bytes]
       this.#bufferedBytes = this.#chunks[0]!.length
       this.#neededBytes = isComplete ? HEADER_BYTES : end
-      if (isComplete && end > HEADER_BYTES)
-        this.#dispatch(parseJson(bytes.toString('utf8', HEADER_BYTES, end)) as Frame)
+      if (!isComplete || end === HEADER_BYTES) continue
+      const body = bytes.subarray(HEADER_BYTES, end)
+      this.#dispatch((this.isBinary ? deserialize(body) : parseJson(body.toString())) as Frame)
     }
   }
 
