@@ -29,7 +29,8 @@ import {
 import { registerThreadMetric } from '../../src/apiserver/large/thread.ts'
 import { registerJobMetrics } from '../../src/cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from '../../src/manager/quarantine/metrics.ts'
-import { registerReplicaMetrics } from '../../src/manager/replicas/metrics.ts'
+import { registerReplicaMetrics, registerShardLabelMetric } from '../../src/manager/replicas/metrics.ts'
+import { WorkerMetrics } from '../../src/manager/supervisor/worker-metrics.ts'
 import { InstallationMonitor } from '../../src/manager/state/monitor.ts'
 import { registerTrafficMetrics } from '../../src/manager/traffic/metrics.ts'
 import { registerHealthMetrics } from '../../src/serving/health-metrics.ts'
@@ -64,7 +65,14 @@ export function ofProcess(): readonly Metric[] {
   registerWeakeningMetric(registry)
   registerAdmissionMetrics(registry, () => assert.fail('only names are read'))
   budgetMetrics(registry, () => assert.fail('only names are read'))
-  registerReplicaMetrics(registry, assert.fail, assert.fail)
+  registerReplicaMetrics(registry, assert.fail)
+  registerShardLabelMetric(registry, assert.fail)
+  void new WorkerMetrics({
+    registry,
+    clock: { after: () => assert.fail() },
+    listWorkers: () => [],
+    countUnplaced: () => 0,
+  })
   registerJobMetrics(registry)
   registerThreadMetric(registry)
   registerTrafficMetrics(registry)

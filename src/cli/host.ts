@@ -135,15 +135,7 @@ async function open(choice: Choice, input: Input): Promise<OpenHost> {
   const connection: Connection = { ...found.connection, source: contextSource }
   const label = `${connection.server} (${source})`
   printMessage(`host: ${label}`)
-  if (connection.ca === undefined) trustSystemCas()
-  const wire = new SlowRequestWire(
-    new TenantCheckWire(new Transport(connection, { timeout: REQUEST_TIMEOUT_MS }), connection),
-    printMessage,
-  )
-  const client = new HttpsClient(wire, {
-    reflector: { onError: createWatchErrorPrinter(connection.server) },
-    tickBudgetMs: TICK_BUDGET_MS,
-  })
+  const client = createHostClient(connection)
   return {
     client,
     connection,
@@ -155,6 +147,18 @@ async function open(choice: Choice, input: Input): Promise<OpenHost> {
     notifyOnInterrupt: printOnSignal,
     [Symbol.asyncDispose]: () => client.close(),
   }
+}
+
+export function createHostClient(connection: Connection): HttpsClient {
+  if (connection.ca === undefined) trustSystemCas()
+  const wire = new SlowRequestWire(
+    new TenantCheckWire(new Transport(connection, { timeout: REQUEST_TIMEOUT_MS }), connection),
+    printMessage,
+  )
+  return new HttpsClient(wire, {
+    reflector: { onError: createWatchErrorPrinter(connection.server) },
+    tickBudgetMs: TICK_BUDGET_MS,
+  })
 }
 
 /** Prints each permanent watch error once. */

@@ -161,6 +161,8 @@ export interface ApiProxy {
   readonly port: number
   /** Whether the state in memory is still the current one. Requests get 503 otherwise. */
   mayServe(): boolean
+  /** For how long `mayServe` stays true without another heartbeat of this process. @default Infinity */
+  readonly readServeMs?: (() => number) | undefined
 }
 
 /** The connections of a cluster behind a proxy. */

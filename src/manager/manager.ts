@@ -1,32 +1,32 @@
 /** The manager runs a virtual cluster for each VirtualCluster on the host. */
-import type { ManagerOptions } from './options.ts'
+import type { ManagerOptions } from './worker/options.ts'
 import type { Owner } from '../syncer/host/control-plane-services.ts'
 import type { Syncer } from '../syncer/syncer.ts'
 import type { ControlPlane } from './engines/engine.ts'
 import type { Trials } from './quarantine/trials.ts'
+import type { MemoryBudget } from './memory/budget.ts'
 import type { StateRegistry } from './state/registry.ts'
 import type { Coordinator } from './replicas/coordinator.ts'
 import type { BackupScheduler } from './backup/scheduled/scheduler.ts'
 import type { VirtualClusterClass } from './api/class.ts'
 import type { CopyAdmission } from './backup/copy-admission.ts'
 import { RESTART_DELAY_MS } from './runtime/cluster-runtime.ts'
-import { ManagerParts } from './parts.ts'
-import { startManager } from './start.ts'
-
-/** How long a stopping manager tries to remove its addresses from the EndpointSlices. */
-const WITHDRAW_TIMEOUT_MS = 10_000
+import { ManagerParts } from './worker/parts.ts'
+import { startManager } from './worker/start.ts'
 
 export class Manager {
   readonly #parts: ManagerParts
   readonly syncer: Syncer
   readonly trials: Trials
   readonly copies: CopyAdmission
+  readonly budget: MemoryBudget
 
   constructor(options: ManagerOptions) {
     const parts = (this.#parts = new ManagerParts(options))
     this.syncer = parts.syncer
     this.trials = parts.trials
     this.copies = parts.copies
+    this.budget = options.budget
   }
 
   /** Undefined before the start. */
@@ -49,7 +49,7 @@ export class Manager {
   }
 
   /**
-   * Installs the VirtualCluster CRD, acquires leadership, fills the caches and starts the workers.
+   * Installs the VirtualCluster CRD, acquires leadership, fills the caches and starts reconciling.
    * @throws LeaseHeldError if a manager with a different data directory holds the Lease
    */
   start(): Promise<void> {
@@ -61,33 +61,18 @@ export class Manager {
     return this.#parts.queue.settled({ namespace, name })
   }
 
-  /** Stops the workers and the control planes, or hands them to other replicas. States and host objects are kept. */
-  async stop(): Promise<void> {
-    const parts = this.#parts
-    await parts.coordinator.leave(parts.services.reachable)
-    await parts.options.watchdog?.stop()
-    for (const stop of parts.unsubscribe) stop()
-    parts.classes.close()
-    parts.options.budget.close()
-    parts.queue.close()
-    parts.stopping.abort(new Error('the manager is stopping'))
-    parts.coordinator.shards.abort(parts.stopping.signal.reason as Error)
-    await Promise.all([parts.coordinator.ports.router.closePorts(), parts.transfers.close(), parts.backups?.stop()])
-    await parts.stopSingletons()
-    await parts.queue.drained()
-    await parts.syncer.stop()
-    // Another pod may get this pod's addresses. A process outside a pod keeps those of its machine.
-    if (parts.options.pod !== undefined && parts.leadership.isLeader)
-      await parts.services.withdrawEndpoints(AbortSignal.timeout(WITHDRAW_TIMEOUT_MS))
-    if (parts.leadership.isLeader) await parts.activator.withdraw(AbortSignal.timeout(WITHDRAW_TIMEOUT_MS))
-    await Promise.all([
-      ...Object.values(parts.options.engines).map((engine) => engine.close()),
-      parts.runtimes.closeAll(),
-    ])
-    parts.activator[Symbol.dispose]()
-    await parts.dns.closeAll()
-    parts.replication?.stop()
-    await parts.coordinator.close()
+  /**
+   * Stops the control planes, or hands them to other replicas. States and host objects are kept.
+   * @param withdraws see ManagerParts
+   */
+  stop(withdraws = true): Promise<void> {
+    this.#parts.withdraws = withdraws
+    return this.#parts.shutdown.run()
+  }
+
+  /** For a worker that exits at once, through no fault of its virtual clusters. */
+  discardEvidence(): void {
+    this.#parts.options.watchdog?.discardEvidence()
   }
 
   /** The running control plane of a virtual cluster, by the uid of its object. */

@@ -11,7 +11,7 @@ import type { Cluster } from '../cluster/contract.ts'
 import { Runtime } from '../cluster/runtime/runtime.ts'
 import { ENVTEST_OPTIONS } from '../cluster/envtest.ts'
 import { simulatedNodes } from '../cluster/simulated.ts'
-import { openStore, getStoreLocation, type StoreChoice } from '../cluster/storage/store.ts'
+import { openStore, type StoreChoice } from '../cluster/storage/store.ts'
 import type { Log } from '../controllers/contract.ts'
 import { addedUserSigner, hostControllers, type HostControllerSet } from '../controllers/controller-sets.ts'
 import type { HostRules } from '../syncer/policy/host-rules.ts'
@@ -29,7 +29,7 @@ import type { IsolationDefaults } from './isolation/profiles.ts'
 import { HostKubelets } from './pod-proxy/kubelet/kubelets.ts'
 import { createLogSource } from './pod-proxy/logs.ts'
 import { Manager } from './manager.ts'
-import type { ManagerOptions } from './options.ts'
+import type { ManagerOptions } from './worker/options.ts'
 import { createBudget } from './memory/setup.ts'
 import { Unloader } from './memory/unloader.ts'
 import { createServiceResolver } from './pod-proxy/service-resolver.ts'
@@ -41,7 +41,6 @@ import {
   registerClassMetric,
   registerOrphanMetric,
   registerReconcileMetric,
-  registerWeakeningMetric,
   syncerMetrics,
 } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
@@ -50,9 +49,10 @@ import { registerJobMetrics } from '../cluster/jobs/limits.ts'
 import { registerQuarantineMetrics } from './quarantine/metrics.ts'
 import { Watchdog } from './quarantine/watchdog.ts'
 import { registerTrafficMetrics } from './traffic/metrics.ts'
-import { registerReplicaMetrics } from './replicas/metrics.ts'
-import { Replica } from './replicas/replica.ts'
-import { SoleManager } from './replicas/sole.ts'
+import { registerShardLabelMetric } from './replicas/metrics.ts'
+import type { WorkerCoordinator } from './link/worker-coordinator.ts'
+import { computeGrantBytes } from './memory/shares.ts'
+import { createHostMember, type JoinOptions } from './supervisor/join.ts'
 import type { Database } from './state/database.ts'
 import { DEDICATED_DIRECTORY } from './state/dedicated-keyspaces.ts'
 import { InstallationMonitor } from './state/monitor.ts'
@@ -102,20 +102,10 @@ export async function startHost(
 export interface ManagerSetup
   extends
     Pick<StoreChoice, 'dataDir'>,
-    Pick<
-      ManagerOptions,
-      | 'namespace'
-      | 'pod'
-      | 'podCidrs'
-      | 'dnsPortRange'
-      | 'dnsPodsNamespace'
-      | 'leaseSeconds'
-      | 'onLost'
-      | 'escalationPolicy'
-      | 'version'
-    > {
-  /** The kind of `runtime.store`, or the database that it belongs to. */
-  readonly store: StoreChoice['store'] | Database
+    Pick<JoinOptions, 'namespace' | 'leaseSeconds' | 'escalationPolicy' | 'version' | 'onPeerGone'>,
+    Pick<ManagerOptions, 'pod' | 'podCidrs' | 'dnsPortRange' | 'dnsPodsNamespace' | 'onLost'> {
+  /** The kind of `runtime.store`, the database that it belongs to, or the link to the supervisor that has it. */
+  readonly store: StoreChoice['store'] | Database | { readonly supervisor: WorkerCoordinator }
   /** @default `audit` in the data directory */
   readonly auditDir?: string | undefined
   /** See ManagerOptions. @default `backups` in the data directory if the host is embedded, else none */
@@ -128,8 +118,6 @@ export interface ManagerSetup
   readonly controlPlanePodsNamespace?: string | undefined
   /** Where child processes get kube-apiserver. @default from `kubernetes` in the data directory, without a download */
   readonly programs?: ProgramsOptions
-  /** Called when another replica of the database has left. */
-  readonly onPeerGone?: () => void
   readonly host: Client
   /** Connection settings of the same API server, for exec, attach, port-forward and logs. */
   readonly connection: Connection
@@ -157,39 +145,37 @@ export interface ManagerSetup
 }
 
 /** Creates a manager with both engines for any host cluster. */
-export function createManager({
-  host,
-  connection,
-  embedded,
-  runtime,
-  log,
-  dataDir,
-  auditDir = join(dataDir, 'audit'),
-  backupDir = embedded && join(dataDir, 'backups'),
-  store,
-  egress: given,
-  rules,
-  isolation,
-  address,
-  advertised = address === undefined ? [] : [address],
-  namespace,
-  pod,
-  podCidrs,
-  dnsPortRange,
-  dnsPodsNamespace,
-  controlPlanePodsNamespace,
-  programs = { directory: join(dataDir, 'kubernetes') },
-  leaseSeconds,
-  onLost,
-  onPeerGone,
-  ownsProcess = false,
-  keepsDedicated = false,
-  escalationPolicy = true,
-  storeLimitBytes,
-  memoryLimitBytes,
-  version,
-}: ManagerSetup): Manager {
-  const place = typeof store === 'string' ? getStoreLocation({ store, dataDir }) : store.location
+export function createManager(setup: ManagerSetup): Manager {
+  const {
+    host,
+    connection,
+    embedded,
+    runtime,
+    log,
+    dataDir,
+    auditDir = join(dataDir, 'audit'),
+    backupDir = embedded && join(dataDir, 'backups'),
+    store,
+    egress: given,
+    rules,
+    isolation,
+    address,
+    advertised = address === undefined ? [] : [address],
+    pod,
+    podCidrs,
+    dnsPortRange,
+    dnsPodsNamespace,
+    controlPlanePodsNamespace,
+    programs = { directory: join(dataDir, 'kubernetes') },
+    onLost,
+    ownsProcess = false,
+    keepsDedicated = false,
+    storeLimitBytes,
+    memoryLimitBytes,
+  } = setup
+  const database = typeof store === 'object' && 'backend' in store ? store : undefined
+  const supervisor = typeof store === 'object' && 'supervisor' in store ? store.supervisor : undefined
+  const isReplica = (database ?? supervisor?.name) !== undefined
   // An embedded host has no network of its own, so tenants' webhooks and aggregated APIs may call only this machine.
   const egress = embedded === undefined ? given : { outside: false, ...given }
   const by = embedded === undefined ? 'cluster-ip' : 'endpoints'
@@ -225,11 +211,19 @@ export function createManager({
   registerQuarantineMetrics(runtime.registry, () => manager.trials.blamed.values())
   registerBackupMetrics(runtime.registry, () => manager.backups?.listStates() ?? [])
   const toControlPlaneId = (stateId: string) => getKeyspaceId(toStateId(stateId))
-  const watchdog = ownsProcess ? new Watchdog({ host, connection, dataDir, log, toControlPlaneId }) : undefined
+  if (isReplica || supervisor !== undefined) registerShardLabelMetric(runtime.registry, () => manager.syncer)
+  const worker = supervisor && {
+    name: supervisor.worker.name,
+    getGrantBytes: () => computeGrantBytes(budget.thresholdBytes),
+  }
+  const watchdog = ownsProcess
+    ? new Watchdog({ host, connection, dataDir, log, toControlPlaneId, ...(worker && { worker }) })
+    : undefined
   runtime.onTurn = watchdog?.beginTurn
   const states = new StoredStates({
     store: runtime.store,
-    kind: typeof store === 'string' ? store : 'shared',
+    kind: isReplica ? 'shared' : store === 'memory' ? store : 'sqlite',
+    hasOtherWorkers: supervisor !== undefined,
     dataDir,
     budget,
     serviceRange,
@@ -270,18 +264,11 @@ export function createManager({
     dedicated: new RemoteEngine(engineOptions, launcher),
   }
   const manager: Manager = new Manager({
-    version,
     budget,
     fairShare: runtime.fairShare,
     watchdog,
     monitor: new InstallationMonitor(runtime.registry, ownsProcess),
-    // An embedded host in memory has no earlier manager.
-    reportWeakening:
-      store === 'memory' && embedded !== undefined ? undefined : registerWeakeningMetric(runtime.registry),
-    hasEmbeddedHost: embedded !== undefined,
     host,
-    escalationPolicy,
-    ...(storeLimitBytes !== undefined && { storeLimitBytes }),
     advertised,
     trafficMetrics: registerTrafficMetrics(runtime.registry),
     countEngineMove: registerEngineMetrics(runtime.registry, () => manager.countPendingEngineMoves()),
@@ -296,18 +283,12 @@ export function createManager({
     engines,
     storage: states,
     store: runtime.store,
-    ...(typeof store !== 'string' && { installation: store.installation }),
-    createCoordinator(callbacks) {
-      const common = { ...callbacks, host, address: address ?? '127.0.0.1', leaseSeconds, clock: runtime.clock, log }
-      if (typeof store === 'string')
-        return new SoleManager({ ...common, store: runtime.store, endsAtRestore: store !== 'memory' })
-      const replica = new Replica({ ...common, onPeerGone, database: store.backend, advertised: advertised[0], pod })
-      registerReplicaMetrics(
-        runtime.registry,
-        () => replica,
-        () => manager.syncer,
-      )
-      return replica
+    isReplica,
+    createMember(callbacks) {
+      if (typeof store === 'object' && 'supervisor' in store) return store.supervisor.attach(callbacks)
+      const { store: data, registry: metrics, clock } = runtime
+      const hasEmbeddedHost = embedded !== undefined
+      return createHostMember({ ...setup, store, data, metrics, clock, egress, advertised, hasEmbeddedHost }, callbacks)
     },
     incoming: join(dataDir, INCOMING_DIRECTORY),
     ...(pod !== undefined && { pod }),
@@ -317,9 +298,7 @@ export function createManager({
     unloader: keepsDedicated ? undefined : unloading?.unloader,
     backupDir,
     auditDir,
-    ...(place !== undefined && { place }),
-    ...(namespace !== undefined && { namespace }),
-    ...(leaseSeconds !== undefined && { leaseSeconds }),
+    ...(database?.location !== undefined && { place: database.location }),
     ...(onLost !== undefined && { onLost }),
     // A tenant that is unresponsive or throttled occupies at most this many workers, which is fewer than the initial pool.
     newQueue: () => createFairQueue({ flowConcurrency: 32, clock: runtime.clock }),

@@ -1,5 +1,7 @@
 /** The health checks behind the manager's probes. */
+import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from '../client/contract.ts'
+import type { Log } from '../controllers/contract.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { Store } from '../store/contract.ts'
 import { StoreError } from '../store/error.ts'
@@ -17,6 +19,23 @@ export function createHostCheck({ client }: { readonly client: Client }): Check 
       }
       return undefined
     },
+  }
+}
+
+/** The interval between checks of an unavailable host. */
+export const HOST_RETRY_MS = 2000
+
+/** Waits until the host responds. Exiting instead would incur the kubelet's growing restart backoff. */
+export async function waitForHost(
+  host: { readonly client: Client; readonly label: string },
+  log: Log,
+  signal: AbortSignal,
+): Promise<void> {
+  const check = createHostCheck(host)
+  for (let logged = false; (await check.problem()) !== undefined; logged = true) {
+    signal.throwIfAborted()
+    if (!logged) log.warn('the host is unavailable; waiting for it', { host: host.label })
+    await delay(HOST_RETRY_MS, undefined, { signal })
   }
 }
 

@@ -64,18 +64,27 @@ export function buildHeapFlags(limit: number): string[] {
  * limit or if a heap size was given. Call it before opening any file or socket.
  */
 export function fitHeap(): void {
-  const given = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' ')
   // An IPC channel to the parent process would not survive execve.
-  if (process.execve === undefined || process.send !== undefined || /--max[-_](old[-_]space|heap)[-_]size/.test(given))
-    return
+  if (process.execve === undefined || process.send !== undefined || hasHeapSize(process.execArgv)) return
   const limit = readCgroupLimit()
   if (limit === undefined) return
-  const cache = getCompileCacheDir()
   process.execve(
     process.execPath,
     [process.execPath, ...process.execArgv, ...buildHeapFlags(limit), GROWTH_FLAG, ...process.argv.slice(1)],
-    { ...MALLOC_ENV, ...process.env, ...(cache !== undefined && { NODE_COMPILE_CACHE: dirname(cache) }) },
+    buildServerEnv(),
   )
+}
+
+/** Whether these arguments of Node, or the environment, set the size of the heap. */
+export function hasHeapSize(args: readonly string[]): boolean {
+  return /--max[-_](old[-_]space|heap)[-_]size/.test([...args, process.env['NODE_OPTIONS'] ?? ''].join(' '))
+}
+
+/** Returns the environment of a Node process that serves in place of this one. */
+export function buildServerEnv(): NodeJS.ProcessEnv {
+  // Node returns the subdirectory of the cache for its own version.
+  const cache = getCompileCacheDir()
+  return { ...MALLOC_ENV, ...process.env, ...(cache !== undefined && { NODE_COMPILE_CACHE: dirname(cache) }) }
 }
 
 /** Returns the memory limit of this process's cgroup, if that is lower than the machine's memory. */

@@ -1,7 +1,8 @@
 /** The one interface through which a manager's process uses a store of its own or the database of all replicas. */
 import { HOST_RESTORED_REASON } from '../manager/leader-election/elector.ts'
-import type { ManagerSetup } from '../manager/setup.ts'
+import type { JoinOptions } from '../manager/supervisor/join.ts'
 import { CliError, exitCodes } from '../operations/errors.ts'
+import type { Backend } from '../store/backend.ts'
 import type { Store } from '../store/contract.ts'
 import type { PostgresOptions } from '../store/postgres.ts'
 import type { ConnectOptions } from './manager-database.ts'
@@ -10,9 +11,11 @@ export type StoreSettings = 'sqlite' | 'memory' | PostgresOptions
 type OpenOptions = Omit<ConnectOptions, 'settings'>
 
 export interface ManagerStore extends AsyncDisposable {
-  readonly setup: ManagerSetup['store']
-  /** The `Runtime` that uses the store closes it. */
+  readonly setup: JoinOptions['store']
+  /** The manager that uses the store closes it. */
   readonly store: Store
+  /** What workers share. A store in memory has none. */
+  readonly backend: Backend | undefined
   /** The store, if the probes depend on it. */
   readonly probed: Store | undefined
   /** Called before the first manager of a process starts. */
@@ -29,14 +32,18 @@ export function openManagerStore(settings: StoreSettings, options: OpenOptions):
 }
 
 async function openOwnStore(kind: 'sqlite' | 'memory', { dataDir }: OpenOptions): Promise<ManagerStore> {
-  const [{ openStore }, { REGISTRY_KEYSPACE }] = await Promise.all([
+  const [{ openStore, openStoreFile }, { durableStore }, { REGISTRY_KEYSPACE }] = await Promise.all([
     import('../cluster/storage/store.ts'),
+    import('../store/durable.ts'),
     import('../manager/state/registry.ts'),
   ])
-  const store = await openStore({ store: kind, dataDir, essentialKeyspace: REGISTRY_KEYSPACE })
+  const choice = { store: kind, dataDir, essentialKeyspace: REGISTRY_KEYSPACE }
+  const backend = kind === 'sqlite' ? await openStoreFile(choice) : undefined
+  const store = backend === undefined ? await openStore(choice) : durableStore(backend)
   return {
     setup: kind,
     store,
+    backend,
     probed: store,
     warmUp: () => Promise.resolve(),
     maintain: () => undefined,
@@ -55,6 +62,7 @@ async function openSharedStore(options: ConnectOptions): Promise<ManagerStore | 
   return {
     setup: database,
     store: database.store,
+    backend: database.backend,
     // A restart cannot repair a database, and would lose the memory that serves reads.
     probed: undefined,
     // Clients wait while a replica starts the clusters that are handed to it, and cold code is ten times slower.

@@ -2,29 +2,22 @@
 import type { Server } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
 import { systemClock } from '../client/clock.ts'
-import { MultiNamespaceClient } from '../client/middleware/multi-namespace.ts'
 import type { Log } from '../controllers/contract.ts'
-import type { Manager } from '../manager/manager.ts'
-import type { ManagerSetup } from '../manager/setup.ts'
 import { toCliError } from '../operations/errors.ts'
 import { makeDataDir } from '../operations/paths.ts'
 import type { LabeledHost } from '../operations/virtual-clusters.ts'
 import type { Store } from '../store/contract.ts'
 import { TickLimit } from '../store/tick-limit.ts'
 import { setTickLimit } from '../store/time-budget.ts'
-import { createHostCheck, createStoreCheck } from './checks.ts'
+import { createHostCheck, createStoreCheck, HOST_RETRY_MS, waitForHost } from './checks.ts'
 import { optimizeEarly } from './early-optimization.ts'
 import { registerHealthMetrics } from './health-metrics.ts'
 import { createHostVersionCheck } from './host-version.ts'
-import { openManagerStore, type StoreSettings } from './manager-store.ts'
+import { createManagerProcesses, type ManagerProcesses, type ManagerSettings } from './manager-processes.ts'
+import { openManagerStore } from './manager-store.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from './metrics.ts'
 import { POD_LOCAL_METRICS_PORT, POD_METRICS_PORT, type Pod } from './pod.ts'
 import { serveProbes, type Check } from './probes.ts'
-
-export type ManagerSettings = Omit<ManagerSetup, 'host' | 'connection' | 'runtime' | 'log' | 'store'> & {
-  readonly dataDir: string
-  readonly store: StoreSettings
-}
 
 type ManagedHost = LabeledHost & AsyncDisposable
 
@@ -87,10 +80,6 @@ async function serve(
   health: Health,
 ): Promise<string | undefined> {
   await using host = health.host
-  const [{ Runtime }, { createManager }] = await Promise.all([
-    import('../cluster/runtime/runtime.ts'),
-    import('../manager/setup.ts'),
-  ])
   const { dataDir } = settings
   makeDataDir(dataDir)
   const lost = Promise.withResolvers<string>()
@@ -99,41 +88,27 @@ async function serve(
     log,
     waits: pod !== undefined || health.hasRun,
     ended,
-    onLost: (reason): void => manager.coordinator.evict(reason),
+    onLost: (reason): void => manager.evict(reason),
   })
   if (opened === undefined) return undefined
   health.localStore = opened.probed
-  const runtime = new Runtime({ log, store: opened.store })
-  const [first, ...others] = namespaces
-  const home = first ?? pod?.namespace
-  const manager: Manager = createManager({
-    ...settings,
-    host: first === undefined ? host.client : new MultiNamespaceClient(host.client, [first, ...others]),
-    ...(home !== undefined && { namespace: home }),
-    onLost: lost.resolve,
-    onPeerGone: () => opened.maintain(),
-    ownsProcess: true,
-    ...(pod !== undefined && { pod }),
-    connection: host.connection,
-    runtime,
-    log,
-    store: opened.setup,
-  })
-  const hostVersion = createHostVersionCheck(runtime.registry, host, log)
-  const updateHealth = registerHealthMetrics(runtime.registry, {
+  const surroundings = { host, namespaces, pod, log, onLost: lost.resolve }
+  const manager: ManagerProcesses = await createManagerProcesses(settings, opened, surroundings)
+  const hostVersion = createHostVersionCheck(manager.metrics, host, log)
+  const updateHealth = registerHealthMetrics(manager.metrics, {
     host: createHostCheck(host),
     hostVersion,
     store: opened.probed && createStoreCheck(() => opened.probed, 'readiness'),
     dataDir,
     steady: systemClock.steady,
   })
-  const render = (): Promise<Iterable<string>> => updateHealth().then(() => runtime.registry.renderInPieces())
+  const render = (): Promise<Iterable<string>> => updateHealth().then(() => manager.renderMetrics())
   const metrics: Server[] = []
   let reason: string | undefined
   const waiting = new AbortController()
   const start = async (): Promise<void> => {
     if (pod !== undefined || health.hasRun) await waitForHost(host, log, waiting.signal)
-    if (!health.hasRun) await opened.warmUp()
+    if (!health.hasRun) await manager.warmUp()
     // The warning also helps to explain a start that fails.
     await Promise.all([hostVersion.problem(), manager.start()])
     if (waiting.signal.aborted) return
@@ -159,11 +134,11 @@ async function serve(
     // A signal must stop the process even while startup waits for an unresponsive host.
     reason = await Promise.race([ended.then(() => undefined), start().then(() => lost.promise)])
   } catch (error) {
-    if (!health.hasRun && (await manager.coordinator.abandonStart()) === 'exit')
+    if (!health.hasRun && (await manager.abandonStart()) === 'exit')
       throw toCliError(error, `cannot manage ${host.label}`)
     // The outage that caused the eviction may not be over.
     reason = `cannot manage ${host.label}: ${String(error)}`
-    await delay(RETRY_INTERVAL_MS)
+    await delay(HOST_RETRY_MS)
   }
   waiting.abort()
   if (reason !== undefined) health.isReady = false
@@ -172,19 +147,6 @@ async function serve(
   await manager.stop()
   // A closed store must not fail the probes of a process that starts again.
   health.localStore = undefined
-  await runtime.close()
+  await manager.close()
   return reason === undefined ? undefined : opened.describeRestart(reason)
-}
-
-/** The interval between checks of an unavailable host. */
-const RETRY_INTERVAL_MS = 2000
-
-/** Waits until the host responds. Exiting instead would incur the kubelet's growing restart backoff. */
-async function waitForHost(host: ManagedHost, log: Log, signal: AbortSignal): Promise<void> {
-  const check = createHostCheck(host)
-  for (let logged = false; (await check.problem()) !== undefined; logged = true) {
-    signal.throwIfAborted()
-    if (!logged) log.warn('the host is unavailable; waiting for it', { host: host.label })
-    await delay(RETRY_INTERVAL_MS, undefined, { signal })
-  }
 }

@@ -101,7 +101,7 @@ function createHandler(render: Render, guard?: Guard): RequestListener {
 }
 
 /** Each virtual cluster has several series, so a scrape takes many event-loop ticks. */
-async function* joinInSlices(pieces: Iterable<string>): AsyncGenerator<string> {
+export async function* joinInSlices(pieces: Iterable<string>): AsyncGenerator<string> {
   let [chunk, endsAt] = ['', performance.now() + SLICE_MS]
   for (const piece of pieces) {
     chunk += piece

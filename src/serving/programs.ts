@@ -16,9 +16,12 @@ export function choosePrograms(directory: string | undefined, cacheDir = default
   return {
     directory: join(cacheDir, 'kubernetes'),
     downloadUrl: RELEASES_URL,
-    onProgress: (progress) => void process.stderr.write(formatProgress(progress, process.stderr.isTTY)),
+    onProgress: printProgress,
   }
 }
+
+export const printProgress = (progress: DownloadProgress): void =>
+  void process.stderr.write(formatProgress(progress, process.stderr.isTTY))
 
 /** Returns why a folder of programs is of no use. That is no error, because clusters without a version need none. */
 export function findDirectoryProblem(directory: string | undefined): string | undefined {

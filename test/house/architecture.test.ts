@@ -31,8 +31,8 @@ const LAYERS = [
 ]
 /** The same order for the files and folders directly inside these layers. */
 const SUBLAYERS = {
-  manager: `setup.ts manager.ts start.ts parts.ts singletons.ts options.ts metrics.ts cluster-api controller runtime init fork escalation backup quarantine replicas engines traffic ports memory networking pod-proxy isolation
-    state leader-election lifecycle api`,
+  manager: `setup.ts manager.ts supervisor worker link metrics.ts cluster-api controller runtime init fork escalation backup quarantine replicas engines traffic ports memory networking pod-proxy isolation
+    state leader-election lifecycle api shutdown.ts`,
   syncer: `syncer.ts fixture.ts explain engine lifecycle work tenant from-host host resources translate types.ts policy throttle identity.ts`,
   cluster: `cluster.ts prepare-keyspace.ts clients.ts controllers.ts proxied.ts listener.ts upstream apiserver.ts apiserver raw.ts simulated.ts envtest.ts contract.ts runtime startup
     authentication backup jobs pki storage builtin.ts version.ts log.ts`,

@@ -35,7 +35,7 @@ test('actions and reports return a delay instead of requesting it', () => {
   )
 })
 
-test('only the set-up knows whether a manager is a replica', () => {
-  assert.deepEqual(findFiles(/replicas\/(replica|sole)\.ts/), ['setup.ts'])
+test('only the join knows which coordinator a manager has', () => {
+  assert.deepEqual(findFiles(/replicas\/(replica|sole)\.ts/), ['supervisor/join.ts'])
   assert.doesNotMatch(readFileSync(join(manager, '../serving/manager.ts'), 'utf8'), /database|postgres|typeof/i)
 })

@@ -25,7 +25,7 @@ const FAULTS: Record<string, () => void> = {
   starve: () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 4000),
 }
 
-if (isMainThread && process.argv.includes('manager')) {
+if (isMainThread && (process.argv.includes('manager') || /cli.worker\.[jt]s$/.test(process.argv[1] ?? ''))) {
   const { parse, stringify } = JSON
   JSON.parse = (text, reviver) => {
     FAULTS[/fault\.test\/([a-z-]+)/.exec(text)?.[1] ?? '']?.()

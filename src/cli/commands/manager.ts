@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
-import { serveManager, type ManagerSettings } from '../../serving/manager.ts'
+import type { ManagerSettings } from '../../serving/manager-processes.ts'
+import { serveManager } from '../../serving/manager.ts'
 import { readInteger, readSeconds, readString, readStrings, type Command, type Input } from '../command.ts'
 import { exitCodes } from '../../operations/errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
@@ -12,6 +13,7 @@ import { choosePrograms } from '../../serving/programs.ts'
 import { kubernetesDirOption, readKubernetesDir } from '../flags/kubernetes-dir.ts'
 import { memoryOptions, readMemoryFlags } from '../flags/memory.ts'
 import { podCidrOption, readPodCidrs } from '../flags/pod-cidr.ts'
+import { processesOption, readProcesses } from '../flags/processes.ts'
 import { readOwnPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_PROBE_PORT, type Pod } from '../../serving/pod.ts'
 import { readOwnVersion } from '../../operations/version.ts'
 import { readEgressFlags, egressOptions } from '../flags/egress.ts'
@@ -75,6 +77,7 @@ export const command: Command = {
     ...egressOptions,
     ...rulesOptions,
     ...memoryOptions,
+    ...processesOption,
     ...kubernetesDirOption,
     'no-escalation-policy': {
       type: 'boolean',
@@ -148,18 +151,21 @@ async function readSettings(input: Input, pod: Pod | undefined): Promise<Manager
   const backupDir = readString(input, 'backup-dir')
   const leaseSeconds = readSeconds(input, 'lease-duration', { least: 2, most: 600 })
   const dataDir = resolve(readString(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR))
+  const memory = readMemoryFlags(input)
+  const store = takeStoreSettings(input)
   return {
     dataDir,
+    processes: readProcesses(input, { ...memory, isInMemory: store === 'memory', isInstalled: pod !== undefined }),
     auditDir: auditDir && resolve(auditDir),
     backupDir: backupDir ? resolve(backupDir) : undefined,
     podCidrs: readPodCidrs(input),
     dnsPortRange: readDnsPortRange(input),
     ...(await readPolicyFlags(input)),
-    ...readMemoryFlags(input),
+    ...memory,
     // In a pod, only the data directory is writable and kept.
     programs: choosePrograms(readKubernetesDir(input), pod && dataDir),
     ...(leaseSeconds !== undefined && { leaseSeconds }),
-    store: takeStoreSettings(input),
+    store,
     dnsPodsNamespace: readString(input, 'dns-pods-namespace'),
     controlPlanePodsNamespace: readString(input, 'control-plane-pods-namespace'),
     version: readOwnVersion(),

@@ -188,6 +188,8 @@ export const EVENT_REASONS = {
   ClassNotApplied:
     'The current version of the class, or a field of it, cannot be used. See the condition ClassApplied.',
   PodBlocked: 'The pod of a dedicated control plane cannot start. See the condition ControlPlanePod.',
+  WorkerExited:
+    'A worker process of the manager has exited, and this cluster is a suspect. The same event on the Lease `tenantry-manager` names all suspects.',
   ControlPlaneExited: 'The control plane has crashed or stopped responding, and restarts. The message gives the cause.',
   PortChanged: 'The port in `status.endpoint` has changed, so earlier kubeconfigs no longer work.',
   EngineChanging: 'The control plane is moving to the other engine. API requests wait until its data is loaded.',

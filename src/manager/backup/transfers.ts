@@ -54,6 +54,8 @@ export interface TransfersOptions extends BackupServerOptions, SurroundingsOptio
   readonly copies: CopyAdmission
   /** The directory for uploaded backups. */
   readonly dir: string
+  /** Whether other workers use the directory. @default false */
+  readonly isDirShared?: boolean
   now(): number
   readonly storage: Pick<StoredStates, 'backup' | 'scanBackup'>
   readonly trials: Trials
@@ -109,7 +111,7 @@ export class Transfers {
   constructor(options: TransfersOptions) {
     this.#options = options
     this.#server = new BackupServer(options)
-    this.#pendingRestores = new PendingRestores(options.dir)
+    this.#pendingRestores = new PendingRestores(options.dir, options.isDirShared)
     this.#surroundings = new SurroundingsReader(options)
   }
 
@@ -206,6 +208,16 @@ export class Transfers {
   listBusyClusters(): string[] {
     for (const id of this.#uploaded.keys()) if (this.getPendingRestore(id) === undefined) this.#uploaded.delete(id)
     return [...this.#server.listRunning(), ...this.#uploaded.values(), ...this.#spooling]
+  }
+
+  /** Whether a client is uploading or downloading a backup of the cluster. */
+  hasClient(cluster: string): boolean {
+    return this.#server.listRunning().includes(cluster)
+  }
+
+  /** See `PendingRestores.reload`. */
+  reloadUploads(): void {
+    if (this.#options.isDirShared === true) this.#pendingRestores.reload()
   }
 
   /** Rejects the clients that have not connected yet, because the cluster moves to another replica. */

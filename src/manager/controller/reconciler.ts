@@ -108,10 +108,11 @@ export class Reconciler {
 
   /** A start that misses the record of a stop would take the drained pods for lost, and delete them in the tenant. */
   async #readCurrent(cached: VirtualCluster): Promise<VirtualCluster> {
-    const { runtimes, statusWriter } = this.#context
+    const { runtimes, statusWriter, coordinator } = this.#context
     const runtime = runtimes.findByUid(getUid(cached))
     // The informer may lack the last writes of the previous holder.
-    if (runtime === undefined && cached.status?.replica !== undefined) await statusWriter.refresh(cached)
+    const mayHaveMoved = cached.status !== undefined && (cached.status.replica ?? coordinator.worker) !== undefined
+    if (runtime === undefined && mayHaveMoved) await statusWriter.refresh(cached)
     else if (runtime?.isStatusUncertain === true)
       await statusWriter.refresh(cached).then(
         () => void (runtime.isStatusUncertain = false),

@@ -21,6 +21,8 @@ export interface ScheduledBackupsOptions extends Omit<BackupJobOptions, 'now'> {
   /** See `status.replica`. */
   readonly replica: string | undefined
   readonly runIfHeld: RunIfHeld
+  /** Whether this process holds a cluster. The workers of a replica share its name. */
+  isHeld(cluster: string): boolean
   readonly clock: Clock
   readonly log: Log
   readonly event: ReconcileContext['event']
@@ -31,8 +33,10 @@ export function createBackupScheduler(options: ScheduledBackupsOptions): BackupS
   return new BackupScheduler({
     clock,
     log,
-    isOwn: ({ metadata, status }) =>
-      metadata.annotations?.[MANAGER_ANNOTATION] === identity && status?.replica === replica,
+    isOwn: (object) =>
+      object.metadata.annotations?.[MANAGER_ANNOTATION] === identity &&
+      object.status?.replica === replica &&
+      options.isHeld(keyOf(object)),
     takeBackup: async (object, backup) =>
       options.runIfHeld(keyOf(object), (signal) =>
         takeBackup(options, object, backup, signal).catch((error: unknown) => {

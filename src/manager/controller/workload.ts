@@ -1,15 +1,16 @@
 /** Starts and stops the virtual clusters of a manager's shards. */
 import { forEachInBatches, waitForPoll } from '../../client/batches.ts'
+import type { Clock } from '../../client/clock.ts'
 import type { Informer } from '../../client/contract.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import type { Transfers } from '../backup/transfers.ts'
-import type { ReconcileQueue } from './queue.ts'
+import { toOwner, type ReconcileQueue } from './queue.ts'
 import { enqueueExisting } from './startup.ts'
 import type { ControlPlaneServices } from '../networking/host-services.ts'
 import { keyOf, type StateRegistry } from '../state/registry.ts'
-import type { Workload } from '../replicas/held-shards.ts'
+import type { HeldShards, Unit, Workload } from '../replicas/held-shards.ts'
 import type { Route } from '../ports/router.ts'
 import { getShard } from '../replicas/shards.ts'
 import type { Runtimes } from '../runtime/runtimes.ts'
@@ -17,9 +18,12 @@ import type { Runtimes } from '../runtime/runtimes.ts'
 /** The holder of this shard runs what an installation needs once. */
 const FIRST_SHARD = 0
 const SHARD_INDEX = 'shard'
+const TRANSFER_POLL_MS = 100
 
 export interface ShardWorkloadOptions {
   readonly virtualClusters: Informer<VirtualCluster>
+  readonly shards: Pick<HeldShards, 'getUnit' | 'isServingPartOf'>
+  readonly clock: Pick<Clock, 'after'>
   readonly queue: ReconcileQueue
   readonly runtimes: Runtimes
   readonly states: StateRegistry
@@ -29,6 +33,8 @@ export interface ShardWorkloadOptions {
   /** Finishes what earlier holders of the selected clusters left behind. */
   resume(selects: (cluster: string) => boolean): Promise<void>
   reopenPort(object: VirtualCluster): Promise<void>
+  /** Called for each cluster that this process has taken, or gives up. */
+  onHolderChange(object: VirtualCluster): void
   startSingletons(): void
   stopSingletons(): Promise<void>
 }
@@ -41,30 +47,35 @@ export class ShardWorkload implements Workload {
     options.virtualClusters.addIndex(SHARD_INDEX, (object) => [String(getShard(keyOf(object)))])
   }
 
-  listClusters(shard: number): string[] {
-    return this.#options.virtualClusters.byIndex(SHARD_INDEX, String(shard)).map(keyOf)
+  listClusters(unit: Unit): string[] {
+    return this.#listObjects(unit).map(keyOf)
   }
 
-  async load(shards: readonly number[]): Promise<void> {
-    const { states, syncer, virtualClusters, reopenPort } = this.#options
-    await Promise.all([states.loadStoredIds(), syncer.holdShards(shards)])
+  async load(units: readonly Unit[]): Promise<void> {
+    const { states, syncer, transfers, reopenPort } = this.#options
+    transfers.reloadUploads()
+    await Promise.all([states.loadStoredIds(), syncer.holdShards(units.map(toShard))])
     await forEachInBatches(
-      shards.flatMap((shard) => virtualClusters.byIndex(SHARD_INDEX, String(shard))),
+      units.flatMap((unit) => this.#listObjects(unit)),
       reopenPort,
     )
   }
 
-  async start(shards: readonly number[]): Promise<void> {
-    const { services, queue } = this.#options
-    if (shards.includes(FIRST_SHARD)) {
+  async start(units: readonly Unit[]): Promise<void> {
+    const { shards, services, queue, onHolderChange } = this.#options
+    if (units.includes(FIRST_SHARD)) {
       this.#options.startSingletons()
       // That has read all virtual clusters.
       await waitForPoll()
     }
     // The iterator reads each shard in the tick that queues its clusters.
-    const owners = shards.values().flatMap((shard) => this.listClusters(shard).map(parseOwner))
+    const owners = units.values().flatMap((unit) => {
+      const objects = this.#listObjects(unit)
+      for (const object of objects) onHolderChange(object)
+      return objects.map(toOwner)
+    })
     const queued = enqueueExisting(queue, services, owners)
-    await Promise.all([queued, this.#options.resume((cluster) => shards.includes(getShard(cluster)))])
+    await Promise.all([queued, this.#options.resume((cluster) => units.includes(shards.getUnit(cluster)))])
   }
 
   enqueue(cluster: string): void {
@@ -75,19 +86,25 @@ export class ShardWorkload implements Workload {
     return this.#options.queue.settled(parseOwner(cluster))
   }
 
-  isPinned(shard: number): boolean {
-    return this.#options.transfers.listBusyClusters().some((cluster) => getShard(cluster) === shard)
+  isPinned(unit: Unit): boolean {
+    return this.#options.transfers.listBusyClusters().some((cluster) => cluster === unit || getShard(cluster) === unit)
   }
 
-  async stop(shard: number): Promise<void> {
-    const { runtimes, transfers, syncer } = this.#options
-    const leaving = runtimes.list().filter(({ key }) => getShard(key) === shard)
+  async stop(unit: Unit): Promise<void> {
+    const { shards, runtimes, transfers, syncer, clock, onHolderChange } = this.#options
+    const leaving = runtimes.list().filter(({ key }) => shards.getUnit(key) === unit)
     for (const { key } of leaving) transfers.cancel(key)
+    for (const object of this.#listObjects(unit)) onHolderChange(object)
     await Promise.all([
       ...leaving.map((runtime) => runtimes.handOver(runtime)),
-      shard === FIRST_SHARD ? this.#options.stopSingletons() : undefined,
+      unit === FIRST_SHARD ? this.#options.stopSingletons() : undefined,
     ])
-    syncer.shards?.release(shard)
+    if (typeof unit === 'string') {
+      // The next worker binds the same ports for DNS and the activator, and reads the directory of uploads only once.
+      await Promise.all(leaving.map((runtime) => runtimes.close(runtime)))
+      while (transfers.hasClient(unit)) await new Promise<void>((resolve) => clock.after(TRANSFER_POLL_MS, resolve))
+    }
+    if (!shards.isServingPartOf(toShard(unit))) syncer.shards?.release(toShard(unit))
   }
 
   route(cluster: string): Route {
@@ -98,7 +115,16 @@ export class ShardWorkload implements Workload {
     queue.demand({ namespace, name })
     return { to: virtualClusters.get(namespace, name) === undefined ? 'nowhere' : 'wait' }
   }
+
+  #listObjects(unit: Unit): VirtualCluster[] {
+    const { virtualClusters, shards } = this.#options
+    return virtualClusters
+      .byIndex(SHARD_INDEX, String(toShard(unit)))
+      .filter((object) => shards.getUnit(keyOf(object)) === unit)
+  }
 }
+
+const toShard = (unit: Unit): number => (typeof unit === 'number' ? unit : getShard(unit))
 
 function parseOwner(cluster: string): Owner {
   const [namespace, name] = cluster.split('/') as [string, string]

@@ -19,6 +19,8 @@ export interface StoredStatesOptions {
   readonly store: Store
   /** Other replicas write to a `shared` store, which outdates the keyspace of a stopped cluster. */
   readonly kind: 'memory' | 'sqlite' | 'shared'
+  /** Whether other workers write to the store, with the same effect. @default false */
+  readonly hasOtherWorkers?: boolean
   readonly dataDir: string
   readonly budget: MemoryBudget
   /** The host's ranges of cluster IPs. */
@@ -106,12 +108,12 @@ export class StoredStates {
    * Must be called when a cluster is paused or leaves this manager, even if it has not started here.
    */
   async release(stateId: StateId): Promise<void> {
-    const { store, budget, kind } = this.#options
+    const { store, budget, kind, hasOtherWorkers = false } = this.#options
     const isInUse = (): boolean => budget.accounts.get(stateId)?.isInUse === true
     await this.#separate.move(stateId)
     if (isInUse()) return
     const costBytes = budget.accounts.get(stateId)?.costBytes
-    const mustRelease = kind === 'shared' || (costBytes ?? 0) > RESIDENT_BYTES
+    const mustRelease = kind === 'shared' || hasOtherWorkers || (costBytes ?? 0) > RESIDENT_BYTES
     const isReleased = (mustRelease && (await store.release(getKeyspaceId(stateId)))) || costBytes === undefined
     if (isReleased && !isInUse()) budget.release(stateId)
   }

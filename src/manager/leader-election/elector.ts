@@ -135,6 +135,11 @@ export class LeaderElector implements Leadership {
     return this.#lost === undefined && this.#validity.isValid
   }
 
+  /** For how long this process stays the leader without another renewal. */
+  get leaderMs(): number {
+    return this.#lost === undefined ? this.#validity.remainingMs : 0
+  }
+
   readonly guard = (): void => {
     if (!this.isLeader) throw this.#lost ?? new LeaseExpiredError()
   }

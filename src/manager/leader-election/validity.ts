@@ -22,13 +22,17 @@ export class Validity {
     return this.#clock.now() < this.#until.now && this.#clock.steady() < this.#until.steady
   }
 
+  /** Zero or less if the validity has ended. */
+  get remainingMs(): number {
+    return Math.min(this.#until.now - this.#clock.now(), this.#until.steady - this.#clock.steady())
+  }
+
   readClocks(): Moment {
     return { now: this.#clock.now(), steady: this.#clock.steady() }
   }
 
   /** Others count from when they observe the renewal, which is after `sent`. The last sixth is for writes in flight. */
-  extend(sent: Moment): void {
-    const validMs = (this.#leaseDurationMs * 5) / 6
+  extend(sent: Moment, validMs = (this.#leaseDurationMs * 5) / 6): void {
     this.#until = { now: sent.now + validMs, steady: sent.steady + validMs }
   }
 

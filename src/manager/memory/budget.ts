@@ -2,7 +2,7 @@
  * The manager's memory budget: one account for each virtual cluster whose data is in memory, in either engine.
  *
  * An engine opens an account before it loads data and reports every change of its size. The account answers how much the
- * cluster may hold. The budget owns a timer only for a moment after sizes have changed.
+ * cluster may hold. The totals of a worker include those of the other workers. The budget owns a timer only for a moment after sizes have changed.
  */
 import { formatBytes, type StoreLimits } from '../../apiserver/registry/store-limit.ts'
 import type { Clock } from '../../client/clock.ts'
@@ -12,16 +12,21 @@ import { NO_USAGE, type Usage } from '../../store/usage.ts'
 import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { EngineName } from '../api/auto-engine.ts'
 import {
+  addTotals,
   BUDGET_SHARE,
   computeJobBytes,
   computeLoadableBytes,
   computeSmallBytes,
   computeThresholdBytes,
-  computeUsableBytes,
+  computeWorkersUsableBytes,
+  computeWorkerThresholdBytes,
   computeWorkingBytes,
   computeWritableBytes,
   hasRoomForProcess,
+  NO_TOTALS,
+  type OtherWorkers,
   type Totals,
+  type WorkerTotals,
 } from './shares.ts'
 import { Charges } from './charges.ts'
 import { describeStore, type StoreStatus } from './status.ts'
@@ -82,7 +87,8 @@ export class MemoryBudget implements Totals {
   dedicatedBytes = 0
   processes = 0
   /** The dedicated control planes with kube-apiserver. */
-  #upstreams = 0
+  upstreams = 0
+  #others: OtherWorkers = { ...NO_TOTALS, workers: 0 }
 
   constructor(options: BudgetOptions) {
     this.#options = options
@@ -93,7 +99,8 @@ export class MemoryBudget implements Totals {
   }
 
   get usableBytes(): number {
-    return computeUsableBytes(this.#options.memoryLimitBytes, this.processes, this.#upstreams)
+    const { processes, upstreams } = this
+    return computeWorkersUsableBytes(this.memoryLimitBytes, { processes, upstreams, workers: this.#others.workers })
   }
 
   get budgetBytes(): number {
@@ -102,7 +109,21 @@ export class MemoryBudget implements Totals {
 
   /** See `computeThresholdBytes`. */
   get thresholdBytes(): number {
-    return computeThresholdBytes(this)
+    const { workers, totalBytes } = this.#others
+    return workers === 0
+      ? computeThresholdBytes(this)
+      : computeWorkerThresholdBytes(this, this.totalBytes - totalBytes, workers)
+  }
+
+  /** What this worker holds. */
+  get ownTotals(): WorkerTotals {
+    return addTotals(this, this.#others, -1)
+  }
+
+  setOthers(others: OtherWorkers): void {
+    Object.assign(this, addTotals(this.ownTotals, others))
+    this.#others = others
+    this.noteChange()
   }
 
   /** See `computeWorkingBytes`. */
@@ -235,18 +256,20 @@ export class MemoryBudget implements Totals {
   }
 
   #count(engine: Footprint, change: number): void {
-    if (engine !== 'packed') this.processes += change
-    if (engine === 'upstream') this.#upstreams += change
+    if (engine === 'packed') return
+    this.processes += change
+    if (engine === 'upstream') this.upstreams += change
+    if (this.#others.workers > 0) this.noteChange()
   }
 
   /** Returns the usable memory after a cluster has got the processes that it lacks. */
   #computeUsableBytes(account: Account | undefined, engine: Footprint): number {
     const before = account?.engine ?? 'packed'
-    return computeUsableBytes(
-      this.#options.memoryLimitBytes,
-      this.processes + Number(engine !== 'packed' && before === 'packed'),
-      this.#upstreams + Number(engine === 'upstream' && before !== 'upstream'),
-    )
+    return computeWorkersUsableBytes(this.memoryLimitBytes, {
+      processes: this.processes + Number(engine !== 'packed' && before === 'packed'),
+      upstreams: this.upstreams + Number(engine === 'upstream' && before !== 'upstream'),
+      workers: this.#others.workers,
+    })
   }
 
   #review(): void {

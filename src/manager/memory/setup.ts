@@ -5,6 +5,9 @@ import { memoryPressure } from '../../store/pressure.ts'
 import { MemoryBudget, type BudgetOptions } from './budget.ts'
 import { DEFAULT_STORE_LIMIT, parseBytes } from '../api/store-limit.ts'
 
+/** Without a cgroup limit, Node answers 0 or the largest number. */
+export const readAvailableBytes = (): number => Math.min(process.constrainedMemory() || Infinity, totalmem())
+
 export function createBudget(
   runtime: Runtime,
   limits: Pick<BudgetOptions, 'getCeilingBytes'> & {
@@ -14,8 +17,7 @@ export function createBudget(
   onChange: BudgetOptions['onChange'],
 ): MemoryBudget {
   const budget = new MemoryBudget({
-    // Without a cgroup limit, Node answers 0 or the largest number.
-    memoryLimitBytes: limits.memoryLimitBytes ?? Math.min(process.constrainedMemory() || Infinity, totalmem()),
+    memoryLimitBytes: limits.memoryLimitBytes ?? readAvailableBytes(),
     storeLimitBytes: limits.storeLimitBytes ?? parseBytes(DEFAULT_STORE_LIMIT)!,
     clock: runtime.clock,
     isShort: () => memoryPressure.isHigh,

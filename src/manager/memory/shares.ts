@@ -19,6 +19,12 @@ const WARM_BYTES = 24 * MIB
 export const PROCESS_BYTES = IDLE_PROCESS_BYTES + MIN_WORKING_BYTES + WARM_BYTES
 /** What kube-apiserver and kube-controller-manager add to that. */
 export const UPSTREAM_BYTES = 448 * MIB
+/** What a supervisor needs: the program, the store's thread and the commits in progress. */
+const SUPERVISOR_BYTES = 80 * MIB
+/** What each worker after the first needs without any tenant. The processes share the program's pages. */
+export const WORKER_BYTES = 128 * MIB
+/** The resident memory of a worker that its measured heap and buffers do not include. */
+const WORKER_NATIVE_BYTES = 96 * MIB
 /** Any virtual cluster may hold this much. A new one holds less. */
 const MIN_CLUSTER_BYTES = 256 << 10
 
@@ -30,6 +36,42 @@ const RESERVE_SHARE = 0.75
 /** Returns the memory that is left for tenants under a limit, with dedicated control planes of which `upstreams` run kube-apiserver. */
 export function computeUsableBytes(limitBytes: number, processes: number, upstreams = 0): number {
   return Math.max(limitBytes - MANAGER_BYTES, limitBytes / 4) - processes * PROCESS_BYTES - upstreams * UPSTREAM_BYTES
+}
+
+/** What one worker holds, or several together. */
+export interface WorkerTotals extends Omit<Totals, 'usableBytes'> {
+  /** The dedicated control planes with kube-apiserver. */
+  readonly upstreams: number
+}
+
+export interface OtherWorkers extends WorkerTotals {
+  /** The number of all workers, or 0 for a manager in one process. */
+  readonly workers: number
+}
+
+export const NO_TOTALS: WorkerTotals = { totalBytes: 0, dedicatedBytes: 0, processes: 0, upstreams: 0 }
+
+export function addTotals(a: WorkerTotals, b: WorkerTotals, sign: 1 | -1 = 1): WorkerTotals {
+  return {
+    totalBytes: a.totalBytes + sign * b.totalBytes,
+    dedicatedBytes: a.dedicatedBytes + sign * b.dedicatedBytes,
+    processes: a.processes + sign * b.processes,
+    upstreams: a.upstreams + sign * b.upstreams,
+  }
+}
+
+/** Like `computeUsableBytes`, for a manager that may have workers. */
+export function computeWorkersUsableBytes(
+  limitBytes: number,
+  { processes, upstreams, workers }: Pick<OtherWorkers, 'processes' | 'upstreams' | 'workers'>,
+): number {
+  const overheadBytes = workers === 0 ? 0 : SUPERVISOR_BYTES + (workers - 1) * WORKER_BYTES
+  return computeUsableBytes(limitBytes, processes, upstreams) - overheadBytes
+}
+
+/** Whether tenants keep a quarter of the limit, and can still write, after another worker has reduced the usable memory. */
+export function hasRoomForWorker(limitBytes: number, usableBytes: number, totalBytes: number): boolean {
+  return usableBytes >= limitBytes / 4 && totalBytes <= usableBytes * BUDGET_SHARE
 }
 
 /** Returns the size up to which a cluster counts as small, when all other clusters hold `othersBytes`. */
@@ -95,3 +137,16 @@ export function computeThresholdBytes(totals: Totals): number {
     BASE_HEAP_BYTES.manager + Math.max(usableBytes / 4, usableBytes * MEASURED_SHARE - dedicatedBytes - workingBytes)
   )
 }
+
+/**
+ * Like `computeThresholdBytes`, for one of several workers. Caches and copies grow with the data, so a worker's part grows
+ * with its own, and all get the same part of what the data leaves.
+ */
+export function computeWorkerThresholdBytes(totals: Totals, ownBytes: number, workers: number): number {
+  const sharedBytes = computeThresholdBytes(totals) - BASE_HEAP_BYTES.manager
+  const spareBytes = Math.max(sharedBytes - 2 * totals.totalBytes, sharedBytes / 8, 1)
+  return BASE_HEAP_BYTES.manager + (sharedBytes * (ownBytes + spareBytes / workers)) / (totals.totalBytes + spareBytes)
+}
+
+/** Returns the resident memory that a worker may use at that threshold. */
+export const computeGrantBytes = (thresholdBytes: number): number => thresholdBytes + WORKER_NATIVE_BYTES

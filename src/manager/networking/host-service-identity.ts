@@ -73,3 +73,8 @@ export function listServiceNames(cluster: string, role: ServiceRole): readonly s
   const base = fits ? cluster : `vc-${cluster.replaceAll('.', '-')}-${hash()}`
   return role === 'api' ? [base, `${base}-api`] : [`${base}-dns`, `${base}-names`]
 }
+
+/** Whether Kubernetes accepts the address in an EndpointSlice. */
+export function mayBeEndpoint(address: string): boolean {
+  return isIP(address) !== 0 && !/^(127\.|0\.0\.0\.0$|169\.254\.|::1?$|fe80:)/i.test(address)
+}

@@ -38,6 +38,7 @@ import {
   getOwnAddresses,
   keyOf,
   listServiceNames,
+  mayBeEndpoint,
   PORTS,
   type ClusterIps,
   type ServiceRole,
@@ -415,9 +416,4 @@ function listDnsPorts(slice: KubeObject): number[] {
     findOwner(slice) !== undefined
     ? [port]
     : []
-}
-
-/** Whether Kubernetes accepts the address in an EndpointSlice. */
-function mayBeEndpoint(address: string): boolean {
-  return isIP(address) !== 0 && !/^(127\.|0\.0\.0\.0$|169\.254\.|::1?$|fe80:)/i.test(address)
 }

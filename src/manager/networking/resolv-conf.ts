@@ -47,3 +47,6 @@ export function readResolvConf(): string {
     return ''
   }
 }
+
+/** Returns the domain of the host's Services. */
+export const readClusterDomain = (): string => readHostDomains().cluster[0] ?? 'cluster.local'

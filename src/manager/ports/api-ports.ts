@@ -14,8 +14,17 @@ const MAX_FAILED_BINDS = 20
 /** The last resort of API servers. These ports are ephemeral, so an outgoing connection may take one while no manager runs. */
 const OVERFLOW_RANGE: PortRange = { first: 40_000, last: 49_999 }
 
-export interface ApiPortsOptions extends RouterOptions, Pick<ApiProxy, 'mayServe'> {
+/** The process that listens on the ports. */
+export interface PortBinder {
+  /** Resolves with whether the port is bound for the cluster. */
+  listen(port: number, cluster: string): Promise<boolean>
+  closePort(port: number, cluster: string): void
+}
+
+export interface ApiPortsOptions extends RouterOptions, Pick<ApiProxy, 'mayServe' | 'readServeMs'> {
   readonly registry: RegistryEntries
+  /** A worker's supervisor, which also follows the claims. @default this process */
+  readonly binder?: PortBinder
   /** Resolves when the other replicas know of a new claim. */
   announce(): Promise<void>
 }
@@ -33,11 +42,14 @@ export class ApiPorts {
   readonly router: Router
   readonly claims: PortClaims
   readonly #options: ApiPortsOptions
+  readonly #binder: PortBinder
 
   constructor(options: ApiPortsOptions) {
     this.#options = options
     this.router = new Router(options)
+    this.#binder = options.binder ?? this.router
     this.claims = new PortClaims(options.registry, (port, cluster) => {
+      if (options.binder !== undefined) return
       if (cluster === undefined) this.router.closePort(port)
       else if (options.isShared) void this.router.listen(port, cluster)
     })
@@ -48,16 +60,16 @@ export class ApiPorts {
    * @param findPrevious returns the port that the clients of a cluster without a claim know, or 0
    */
   async open(cluster: string, findPrevious: () => Promise<number>): Promise<ApiProxy> {
-    const { mayServe, log } = this.#options
+    const { mayServe, readServeMs, log } = this.#options
     const previous = this.claims.getPort('api', cluster) ?? (await findPrevious())
     if (previous > 0 && !this.#isForeign(previous, cluster) && (await this.#take(previous, cluster)))
-      return { port: previous, mayServe }
+      return { port: previous, mayServe, readServeMs }
     const port = await this.#takeFree(cluster)
     if (previous > 0)
       log.warn(
         `the API server of virtual cluster ${cluster} moved from port ${previous}, which is in use, to port ${port}; if a kubeconfig names the old port, run "tenantry connect" again`,
       )
-    return { port, mayServe }
+    return { port, mayServe, readServeMs }
   }
 
   async #takeFree(cluster: string): Promise<number> {
@@ -101,12 +113,33 @@ export class ApiPorts {
     if (port > 0 && !this.#isForeign(port, cluster)) await this.#take(port, cluster)
   }
 
+  /** See `ApiPortsOptions.announce`. */
+  announce(): Promise<void> {
+    return this.#options.announce()
+  }
+
   /** Fails the connections of a cluster that does not run. Its number stays reserved. */
   refuse(cluster: string): void {
     const port = this.claims.getPort('api', cluster)
     // A replica keeps listening, because the cluster may start at another one.
-    if (port !== undefined && !this.#options.isShared) this.router.closePort(port)
+    if (port !== undefined && !this.#options.isShared) this.#binder.closePort(port, cluster)
     this.router.wake()
+  }
+
+  /**
+   * Returns the binder of a worker. Workers choose ports at the same time, and a cluster may have moved to another worker.
+   * @param serves whether the worker serves a cluster now
+   */
+  lendBinder(serves: (cluster: string) => boolean): PortBinder {
+    const { claims, router } = this
+    const isFreeFor = (port: number, cluster: string): boolean => (router.getCluster(port) ?? cluster) === cluster
+    return {
+      listen: async (port, cluster) =>
+        (claims.getPort('api', cluster) === port || isFreeFor(port, cluster)) && router.listen(port, cluster),
+      closePort(port, cluster) {
+        if (isFreeFor(port, cluster) && (serves(cluster) || !claims.isClaimed(port))) router.closePort(port)
+      },
+    }
   }
 
   /** Yields the unclaimed ports of each range, and last those that the activator has released. */
@@ -124,15 +157,15 @@ export class ApiPorts {
   }
 
   async #take(port: number, cluster: string): Promise<boolean> {
-    const { claims, router } = this
+    const { claims } = this
     try {
-      if (!(await router.listen(port, cluster))) return false
+      if (!(await this.#binder.listen(port, cluster))) return false
       if (claims.getPort('api', cluster) === port) return true
       if (!(await claims.claim('api', cluster, port))) return false
-      await this.#options.announce()
+      await this.announce()
       return true
     } finally {
-      if (!claims.isClaimed(port)) router.closePort(port)
+      if (!claims.isClaimed(port)) this.#binder.closePort(port, cluster)
     }
   }
 }

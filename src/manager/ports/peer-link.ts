@@ -64,14 +64,9 @@ export class PeerServer {
 
   async #serve(socket: Socket): Promise<void> {
     socket.on('error', () => undefined)
-    let isTaken = false
     try {
       const request = await this.#authenticate(socket)
-      const isDone = await this.#handler(request, socket, () => {
-        isTaken = true
-        socket.write('ok\n')
-      })
-      if (!isTaken) socket.resume().end(isDone ? 'ok\n' : 'no\n')
+      await respondToPeer(socket, (accept) => this.#handler(request, socket, accept))
     } catch {
       socket.destroy()
     }
@@ -91,6 +86,16 @@ export class PeerServer {
     if (given.length !== expected.length || !timingSafeEqual(given, expected)) throw new Error('wrong signature')
     return parseJson(text) as PeerRequest
   }
+}
+
+/** Sends the response to an authenticated request. See {@link PeerHandler}. */
+export async function respondToPeer(socket: Socket, handle: (accept: () => void) => Promise<boolean>): Promise<void> {
+  let isTaken = false
+  const isDone = await handle(() => {
+    isTaken = true
+    socket.write('ok\n')
+  })
+  if (!isTaken && !socket.destroyed) socket.resume().end(isDone ? 'ok\n' : 'no\n')
 }
 
 export interface PeerTimeouts {

@@ -1,6 +1,6 @@
 /**
  * Listens on the API server port of every virtual cluster, and passes each connection to the cluster's control plane: in
- * this process, or through the replica that holds it. While a cluster moves, its new connections wait.
+ * this process, in a worker, or through the replica that holds it. While a cluster moves, its new connections wait.
  *
  * No byte of a connection is read before a control plane has accepted it, so any number of attempts is safe.
  */
@@ -22,7 +22,25 @@ export interface RouteTarget {
   readonly connections: Pick<ProxiedConnections, 'accept'> & Partial<ProxiedConnections>
 }
 
+/** A connection that another replica forwards. */
+export interface ForwardedConnection {
+  readonly cluster: string
+  /** The address of the client. */
+  readonly client: string
+  /** The id of the replica. */
+  readonly from: string
+}
+
+/** A worker process. Connections wait in the supervisor, so that they survive the exit of the worker. */
+export interface RouteWorker {
+  /** Resolves with true once the worker would serve or fail a connection at once, and with false if it cannot tell yet. */
+  admit(cluster: string): Promise<boolean>
+  /** Moves an unread connection to the worker, which also responds to the replica. Resolves with false if it was not sent. */
+  pass(socket: Socket, cluster: string, forwarded?: ForwardedConnection): Promise<boolean>
+}
+
 export type Route =
+  | { readonly to: 'worker'; readonly worker: RouteWorker }
   | { readonly to: 'local'; readonly plane: RouteTarget }
   | { readonly to: 'peer'; readonly peer: PeerAddress }
   /** The cluster is starting or moving. */
@@ -60,11 +78,6 @@ interface Port {
   readonly bound: Promise<boolean>
 }
 
-interface Incoming {
-  readonly cluster: string
-  readonly from: string
-}
-
 export class Router {
   readonly #options: RouterOptions
   readonly #ports = new Map<number, Port>()
@@ -78,7 +91,7 @@ export class Router {
   /** The client connections that this replica forwards, each with its peer once that has accepted it. */
   readonly #forwarded = new Map<Socket, PeerAddress | undefined>()
   /** The connections that other replicas forward to this one. */
-  readonly #incoming = new Map<Socket, Incoming>()
+  readonly #incoming = new Map<Socket, ForwardedConnection>()
   readonly #waiting = new Set<() => void>()
   readonly #budget = new TimeBudget(TICK_BUDGET_MS, () => performance.now())
   #state: 'new' | 'open' | 'closed' = 'new'
@@ -113,10 +126,7 @@ export class Router {
     if (known?.cluster === cluster) return known.bound
     known?.server.close()
     const isRetry = this.#unbound.delete(port)
-    const server = createServer({ ...TCP_OPTIONS, pauseOnConnect: true }, (socket) => {
-      this.#pending.add(socket)
-      void this.#serve(socket, cluster).finally(() => this.#pending.delete(socket))
-    })
+    const server = createServer({ ...TCP_OPTIONS, pauseOnConnect: true }, (socket) => this.accept(socket, cluster))
     // The control plane explains its own, lower limit to the client.
     server.maxConnections = 2 * defaultLimits.connections
     const bound = new Promise<boolean>((resolve) => {
@@ -138,6 +148,22 @@ export class Router {
     })
     this.#ports.set(port, { cluster, server, bound })
     return bound
+  }
+
+  /** Serves an unread connection of a client. */
+  accept(socket: Socket, cluster: string): void {
+    this.#pending.add(socket)
+    void this.#serve(socket, cluster).finally(() => this.#pending.delete(socket))
+  }
+
+  /** The worker's side of `RouteWorker.admit`. */
+  async admit(cluster: string): Promise<boolean> {
+    for (const deadline = performance.now() + MAX_PEER_WAIT_MS; performance.now() < deadline;) {
+      const route = this.#options.route(cluster)
+      if (route.to !== 'wait') return route.to === 'local' || (route.to === 'nowhere' && route.isEvicted !== true)
+      await this.#waitForChange()
+    }
+    return false
   }
 
   /** Returns the cluster for which the port is bound or being bound. */
@@ -181,11 +207,7 @@ export class Router {
   }
 
   /** Serves a connection that another replica forwards. It is never forwarded again. Resolves with false to refuse it. */
-  async acceptForwarded(
-    socket: Socket,
-    incoming: Incoming & { readonly client: string },
-    accept: () => void,
-  ): Promise<boolean> {
+  async acceptForwarded(socket: Socket, incoming: ForwardedConnection, accept: () => void): Promise<boolean> {
     this.#track(socket)
     // The sender may know of a move that this replica has not read yet.
     if (this.#options.route(incoming.cluster).to === 'peer') await this.#options.refresh()
@@ -209,6 +231,8 @@ export class Router {
         this.#incoming.set(socket, incoming)
         return true
       }
+      if (route.to === 'worker' && (await this.#passToWorker(route.worker, socket, incoming.cluster, incoming)))
+        return true
       await this.#waitForChange()
     }
     return false
@@ -257,6 +281,7 @@ export class Router {
         await full
         continue
       }
+      if (route.to === 'worker' && (await this.#passToWorker(route.worker, socket, cluster))) return
       if (route.to === 'peer') {
         this.#forwarded.set(socket, undefined)
         const upstream = await callPeer(route.peer, request, PEER_TIMEOUTS)
@@ -267,6 +292,17 @@ export class Router {
       await this.#waitForChange()
     }
     socket.destroy()
+  }
+
+  async #passToWorker(
+    worker: RouteWorker,
+    socket: Socket,
+    cluster: string,
+    forwarded?: ForwardedConnection,
+  ): Promise<boolean> {
+    if (!(await worker.admit(cluster)) || socket.destroyed) return false
+    const route = this.#options.route(cluster)
+    return route.to === 'worker' && route.worker === worker && worker.pass(socket, cluster, forwarded)
   }
 
   /**

@@ -12,11 +12,7 @@ test('tenantry_replica_shards omits the shards whose takeover has not ended', as
   shards.workload = { load: () => loaded.promise, start: async () => {} } as never
   const registry = new Registry()
   const replica = { shards, membership: { view: { members: new Map() } }, router: {} }
-  registerReplicaMetrics(
-    registry,
-    () => replica as never,
-    () => ({ shardLabelFailures: 0 }) as never,
-  )
+  registerReplicaMetrics(registry, () => replica as never)
   shards.add([1, 2])
   assert.match(registry.render(), /^tenantry_replica_shards 0$/m)
   loaded.resolve()

@@ -118,6 +118,13 @@ export class Membership implements Leadership {
     return !this.signal.aborted && (this.#host.validity.isValid || this.#database.validity.isValid)
   }
 
+  /** For how long `isLeader` and `mayServe` stay true without another heartbeat. */
+  readValidity(): { readonly leaderMs: number; readonly serveMs: number } {
+    if (this.signal.aborted) return { leaderMs: 0, serveMs: 0 }
+    const leaderMs = this.#host.validity.remainingMs
+    return { leaderMs, serveMs: Math.max(leaderMs, this.#database.validity.remainingMs) }
+  }
+
   get reachesHost(): boolean {
     return this.#host.works
   }

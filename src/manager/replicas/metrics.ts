@@ -3,7 +3,7 @@ import type { Registry } from '../../apiserver/metrics/registry.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
 import type { Replica } from './replica.ts'
 
-export function registerReplicaMetrics(registry: Registry, getReplica: () => Replica, getSyncer: () => Syncer): void {
+export function registerReplicaMetrics(registry: Registry, getReplica: () => Replica): void {
   const gauge = (name: string, help: string, read: (replica: Replica) => number | boolean): void =>
     void registry.gauge({ name, help: `${help} Only with PostgreSQL.` }, () => Number(read(getReplica())))
   gauge('tenantry_replicas', 'Replicas that share the database.', ({ membership }) => membership.view.members.size)
@@ -30,10 +30,13 @@ export function registerReplicaMetrics(registry: Registry, getReplica: () => Rep
     'API server ports on which this replica cannot listen.',
     ({ router }) => router.blockedPorts,
   )
+}
+
+export function registerShardLabelMetric(registry: Registry, getSyncer: () => Syncer): void {
   registry.counter(
     {
       name: 'tenantry_replica_shard_label_failures_total',
-      help: 'Failed attempts to add the shard label to a host object, which all replicas then cache. Only with PostgreSQL.',
+      help: 'Failed attempts to add the shard label to a host object, which all replicas and workers then cache. Only with PostgreSQL or workers.',
     },
     () => getSyncer().shardLabelFailures,
   )

@@ -16,7 +16,7 @@ import type { Member, MemberView } from './member-table.ts'
 import { Membership } from './membership.ts'
 import { callPeer, PeerServer, type PeerRequest } from '../ports/peer-link.ts'
 import { ApiPorts } from '../ports/api-ports.ts'
-import type { Coordinator, CoordinatorCallbacks } from './coordinator.ts'
+import type { CoordinatorCallbacks, PodCoordinator, Rights } from './coordinator.ts'
 import type { Route, Router } from '../ports/router.ts'
 import { getShard, planMoves, type Move } from './shards.ts'
 import { SharedRegistry } from './shared-registry.ts'
@@ -50,7 +50,7 @@ export interface ReplicaOptions extends CoordinatorCallbacks {
   readonly onPeerGone?: (() => void) | undefined
 }
 
-export class Replica implements Coordinator {
+export class Replica implements PodCoordinator {
   readonly name: string
   readonly membership: Membership
   readonly registry: SharedRegistry
@@ -104,6 +104,7 @@ export class Replica implements Coordinator {
       route: (cluster) => this.#route(cluster),
       refresh: () => this.membership.sync().catch(() => undefined),
       mayServe: () => this.membership.mayServe,
+      readServeMs: () => this.readRights().serveMs,
     })
     this.shards = new HeldShards({ clock, log, signal: this.membership.signal })
     this.router = this.ports.router
@@ -111,6 +112,10 @@ export class Replica implements Coordinator {
 
   get leadership(): Membership {
     return this.membership
+  }
+
+  readRights(): Rights {
+    return this.membership.readValidity()
   }
 
   /** Becomes a member that holds no shard yet. @throws LeaseHeldError */
@@ -266,6 +271,7 @@ export class Replica implements Coordinator {
 
   /** Never rejects. */
   async #handOverBatch(): Promise<void> {
+    await this.#workload!.refreshPins?.()
     const batch: Move[] = []
     let clusters = 0
     for (const move of this.#plan()) {
@@ -324,7 +330,10 @@ export class Replica implements Coordinator {
       case 'forward':
         return this.router.acceptForwarded(socket, request, accept)
       case 'drain':
-        await this.router.drainForwardedBy(request.from)
+        await Promise.all([
+          this.router.drainForwardedBy(request.from),
+          this.#workload?.drainForwardedBy?.(request.from),
+        ])
         return true
       case 'sync':
         await this.membership.sync()

@@ -7,7 +7,7 @@ import { LeaderElector, type Candidate } from '../leader-election/elector.ts'
 import { ApiPorts } from '../ports/api-ports.ts'
 import { KeyspaceEntries } from '../state/registry-entries.ts'
 import { REGISTRY_KEYSPACE } from '../state/registry.ts'
-import type { Coordinator, CoordinatorCallbacks } from './coordinator.ts'
+import type { CoordinatorCallbacks, PodCoordinator, Rights } from './coordinator.ts'
 import { HeldShards, type Workload } from './held-shards.ts'
 import { SHARD_COUNT } from './shards.ts'
 
@@ -23,7 +23,7 @@ export interface SoleManagerOptions extends CoordinatorCallbacks {
   readonly log: Log
 }
 
-export class SoleManager implements Coordinator {
+export class SoleManager implements PodCoordinator {
   readonly name = undefined
   readonly leadership: LeaderElector
   readonly registry = new KeyspaceEntries()
@@ -68,6 +68,7 @@ export class SoleManager implements Coordinator {
       registry: this.registry,
       route: (cluster) => this.shards.workload.route(cluster),
       mayServe: () => true,
+      readServeMs: () => Infinity,
       refresh: () => Promise.resolve(),
       announce: () => Promise.resolve(),
     })
@@ -77,6 +78,11 @@ export class SoleManager implements Coordinator {
     await this.leadership.acquire(candidate, signal)
     await this.registry.attach(await this.#store.open(REGISTRY_KEYSPACE))
     this.ports.router.open()
+  }
+
+  /** No other process can open the store, so the data in memory stays current. */
+  readRights(): Rights {
+    return { leaderMs: this.leadership.leaderMs, serveMs: Infinity }
   }
 
   activate(workload: Workload): Promise<void> {

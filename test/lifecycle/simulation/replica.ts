@@ -150,6 +150,8 @@ export async function startReplica(process: Process, name: string): Promise<Repl
   let expiry: ExpiryController | undefined
   shards.workload = new ShardWorkload({
     ...parts,
+    shards,
+    onHolderChange: ignore,
     syncer: context.syncer,
     reopenPort: (object) => reopenPort(object, context.services, context.coordinator),
     resume: (selects) =>

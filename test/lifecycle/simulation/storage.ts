@@ -111,6 +111,8 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     forget,
     reportRestored,
     cancel: () => undefined,
+    reloadUploads: () => undefined,
+    hasClient: () => false,
     unmarkRestored: () => undefined,
     fetchUpload: () => undefined,
     isRestoreInterrupted: () => false,

@@ -3,41 +3,47 @@ import { randomUUID } from 'node:crypto'
 import { dirname } from 'node:path'
 import type { ManagerOptions } from './options.ts'
 import { startSingletons } from './singletons.ts'
-import type { Client, Informer } from '../client/contract.ts'
-import { forEachInBatches } from '../client/batches.ts'
-import { listAll } from '../client/list-all.ts'
-import { resources } from '../client/resources.ts'
-import type { Owner } from '../syncer/host/control-plane-services.ts'
-import { Syncer } from '../syncer/syncer.ts'
-import { ClassCatalog } from './controller/classes/catalog.ts'
-import type { HostHistory } from './controller/expiry/host-history.ts'
-import type { UptimeCounter } from './controller/expiry/uptime.ts'
-import { FencedClient } from './leader-election/fenced-client.ts'
-import { ControlPlaneServices } from './networking/host-services.ts'
-import { DnsReplication } from './networking/dns-replication.ts'
-import { DnsServers } from './networking/dns-servers.ts'
-import { readHostDomains } from './networking/resolv-conf.ts'
-import { Trials } from './quarantine/trials.ts'
-import type { Reconciler } from './controller/reconciler.ts'
-import { ENQUEUE_BATCH_SIZE, ReconcileQueue, toOwner, type RunIfHeld } from './controller/queue.ts'
-import type { StateRegistry } from './state/registry.ts'
-import type { Leadership } from './leader-election/elector.ts'
-import type { Coordinator } from './replicas/coordinator.ts'
-import { getShard, SHARD_COUNT } from './replicas/shards.ts'
-import { RestoreMarkers } from './replicas/restore-markers.ts'
-import type { BackupScheduler } from './backup/scheduled/scheduler.ts'
-import { SharedUploads } from './backup/shared-uploads.ts'
-import { CopyAdmission } from './backup/copy-admission.ts'
-import { measureFreeBytes } from './backup/free-space.ts'
-import { Transfers } from './backup/transfers.ts'
-import { MANAGER_ANNOTATION, type VirtualCluster } from './api/virtual-cluster.ts'
-import { toStateId } from './api/ids.ts'
-import { explainOutdated } from './state/outdated.ts'
-import { Runtimes } from './runtime/runtimes.ts'
-import { createActivator, type RunningActivator } from './traffic/activator.ts'
+import type { Client, Informer } from '../../client/contract.ts'
+import { forEachInBatches } from '../../client/batches.ts'
+import { listAll } from '../../client/list-all.ts'
+import { resources } from '../../client/resources.ts'
+import { settle } from '../runtime/context.ts'
+import type { Owner } from '../../syncer/host/control-plane-services.ts'
+import { Syncer } from '../../syncer/syncer.ts'
+import { ClassCatalog } from '../controller/classes/catalog.ts'
+import type { HostHistory } from '../controller/expiry/host-history.ts'
+import type { UptimeCounter } from '../controller/expiry/uptime.ts'
+import { FencedClient } from '../leader-election/fenced-client.ts'
+import { ControlPlaneServices } from '../networking/host-services.ts'
+import { DnsReplication } from '../networking/dns-replication.ts'
+import { DnsServers } from '../networking/dns-servers.ts'
+import { readClusterDomain } from '../networking/resolv-conf.ts'
+import { Trials } from '../quarantine/trials.ts'
+import type { Reconciler } from '../controller/reconciler.ts'
+import { ENQUEUE_BATCH_SIZE, ReconcileQueue, toOwner, type RunIfHeld } from '../controller/queue.ts'
+import { Shutdown } from '../shutdown.ts'
+import type { StateRegistry } from '../state/registry.ts'
+import type { Leadership } from '../leader-election/elector.ts'
+import type { Coordinator, Member } from '../replicas/coordinator.ts'
+import { getShard, SHARD_COUNT } from '../replicas/shards.ts'
+import { RestoreMarkers } from '../replicas/restore-markers.ts'
+import type { BackupScheduler } from '../backup/scheduled/scheduler.ts'
+import { SharedUploads } from '../backup/shared-uploads.ts'
+import { CopyAdmission } from '../backup/copy-admission.ts'
+import { measureFreeBytes } from '../backup/free-space.ts'
+import { Transfers } from '../backup/transfers.ts'
+import { MANAGER_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
+import { toStateId } from '../api/ids.ts'
+import { explainOutdated } from '../state/outdated.ts'
+import { Runtimes } from '../runtime/runtimes.ts'
+import { createActivator, type RunningActivator } from '../traffic/activator.ts'
+
+/** How long a stopping manager tries to remove its addresses from the EndpointSlices. */
+const WITHDRAW_TIMEOUT_MS = 10_000
 
 export class ManagerParts {
   readonly options: ManagerOptions
+  readonly member: Member
   readonly coordinator: Coordinator
   readonly leadership: Leadership
   readonly runIfHeld: RunIfHeld
@@ -59,17 +65,31 @@ export class ManagerParts {
   backups: BackupScheduler | undefined
   states: StateRegistry | undefined
   informer: Informer<VirtualCluster> | undefined
-  readonly unsubscribe: (() => void)[] = []
   readonly runtimes = new Runtimes()
-  readonly stopping = new AbortController()
+  readonly shutdown = new Shutdown()
+  /** Whether a stop removes the pod's addresses from the EndpointSlices. Of several workers, only the last one does. */
+  withdraws = true
 
   constructor(options: ManagerOptions) {
     this.options = options
-    const coordinator = options.createCoordinator({
+    const { shutdown } = this
+    this.member = options.createMember({
       onReturn: () => this.#releaseTakenOver(),
       onEnd: (reason) => options.onLost?.(reason),
     })
-    this.coordinator = coordinator
+    const coordinator = (this.coordinator = this.member.coordinator)
+    const isWorker = coordinator.worker !== undefined
+    shutdown.add(
+      'handover',
+      () => options.watchdog?.stop(),
+      () => coordinator.leave(this.services.reachable),
+    )
+    shutdown.add(
+      'intake',
+      () => coordinator.ports.router.closePorts(),
+      () => options.budget.close(),
+    )
+    shutdown.add('resources', () => coordinator.close())
     this.leadership = coordinator.leadership
     this.runIfHeld = (cluster, work) => coordinator.shards.run(cluster, work)
     this.queue = new ReconcileQueue({
@@ -78,19 +98,24 @@ export class ManagerParts {
       log: options.log,
       runIfHeld: this.runIfHeld,
     })
+    shutdown.add(
+      'intake',
+      () => coordinator.shards.abort(shutdown.signal.reason as Error),
+      () => this.queue.close(),
+    )
     this.host = new FencedClient(options.host, this.leadership)
     const now = () => options.clock.now()
     const { watchdog } = options
     const steady = () => options.clock.steady()
-    this.trials = new Trials({ watchdog, delayMs: this.leadership.leaseDurationMs, now, steady })
+    this.trials = new Trials({ watchdog, delayMs: this.leadership.leaseDurationMs, now, steady, isWorker })
     this.syncer = new Syncer({
       host: this.host,
-      ...(options.installation !== undefined && { shards: { count: SHARD_COUNT, find: (id) => this.#findShard(id) } }),
+      ...((options.isReplica || isWorker) && { shards: { count: SHARD_COUNT, find: (id) => this.#findShard(id) } }),
       onTurn: watchdog?.beginTurn,
       newQueue: () => options.newQueue(),
       clock: options.clock,
       onError: (message, fields) => options.log.warn(message, fields),
-      rules: { clusterDomain: readHostDomains().cluster[0] ?? 'cluster.local', ...options.rules },
+      rules: { clusterDomain: readClusterDomain(), ...options.rules },
       ...(options.waitForSeat !== undefined && { waitForSeat: options.waitForSeat }),
       onWait: (direction, tenant, milliseconds) => {
         if (direction === 'down') this.runtimes.findById(tenant.uid)?.running?.syncing?.latency.add(milliseconds)
@@ -110,6 +135,13 @@ export class ManagerParts {
       onNamedObject: (object) => this.runtimes.list().forEach((runtime) => runtime.noticeHostObject(object)),
       onOverheads: () => this.#enqueueSelected(({ status }) => status?.isolation?.quota !== undefined),
     })
+    // Reconciliations use the syncer until they end.
+    shutdown.add(
+      'work',
+      () => this.syncer.stop(),
+      () => this.queue.drained(),
+      () => this.stopSingletons(),
+    )
     this.classes = new ClassCatalog({
       host: this.host,
       log: options.log,
@@ -117,6 +149,7 @@ export class ManagerParts {
       rules: this.syncer.rules,
       requeue: (selects) => this.#enqueueSelected(selects),
     })
+    shutdown.add('intake', () => this.classes.close())
     this.services = new ControlPlaneServices(this.host, options.advertised, {
       pod: options.pod,
       installation: options.dnsPodsNamespace,
@@ -138,6 +171,18 @@ export class ManagerParts {
       log: options.log,
       onChange: (id, what) => this.runtimes.findById(id)?.traffic?.notify(what),
     })
+    const withdraw = (from: (signal: AbortSignal) => Promise<void>) => () =>
+      this.withdraws && this.leadership.isLeader ? from(AbortSignal.timeout(WITHDRAW_TIMEOUT_MS)) : undefined
+    shutdown.add(
+      'endpoints',
+      withdraw((signal) => this.activator.withdraw(signal)),
+    )
+    // Another pod may get this pod's addresses. A process outside a pod keeps those of its machine.
+    if (options.pod !== undefined)
+      shutdown.add(
+        'endpoints',
+        withdraw((signal) => this.services.withdrawEndpoints(signal)),
+      )
     this.replication = this.#createReplication()
     this.dns = new DnsServers({
       services: this.services,
@@ -148,24 +193,34 @@ export class ManagerParts {
       now,
       ...(options.address !== undefined && { address: options.address }),
     })
-    const isStoreOnVolume = !options.volatile && options.installation === undefined
+    shutdown.add(
+      'resources',
+      () => this.replication?.stop(),
+      () => this.dns.closeAll(),
+      () => this.activator[Symbol.dispose](),
+    )
+    shutdown.add('resources', () =>
+      settle(Promise.all(Object.values(options.engines).map((one) => one.close())), this.runtimes.closeAll()),
+    )
+    const isStoreOnVolume = !options.volatile && !options.isReplica
     this.copies = new CopyAdmission({
       store: options.store,
       budget: options.budget,
       hasPods: options.hasControlPlanePods === true,
-      signal: this.stopping.signal,
+      signal: shutdown.signal,
       measureFreeBytes: async () => (isStoreOnVolume ? measureFreeBytes(dirname(options.incoming)) : Infinity),
       steady,
     })
     this.transfers = new Transfers({
       host: this.host,
       dir: options.incoming,
+      isDirShared: isWorker,
       defaults: { isolation: options.isolation, rules: this.syncer.rules },
       findClass: (name) => this.classes.informer?.get('', name),
       getStates: () => this.states!,
       explainOutdated: (object, id) => explainOutdated({ ...options, syncer: this.syncer }, object, id),
       trials: this.trials,
-      ...(options.installation !== undefined && {
+      ...(options.isReplica && {
         markers: new RestoreMarkers(coordinator.registry, options.place ?? randomUUID()),
         uploads: new SharedUploads(options.store),
       }),
@@ -177,6 +232,7 @@ export class ManagerParts {
       plane: (id) => this.runtimes.findById(id)?.plane,
       enqueue: (object) => this.enqueue(toOwner(object)),
     })
+    shutdown.add('work', () => this.transfers.close())
   }
 
   #findShard(stateId: string): number | undefined {
@@ -185,7 +241,7 @@ export class ManagerParts {
   }
 
   startSingletons(virtualClusters: Informer<VirtualCluster>, uptime: UptimeCounter, history?: HostHistory): void {
-    if (this.stopping.signal.aborted) return
+    if (this.shutdown.signal.aborted) return
     const parts = { host: this.host, leadership: this.leadership, classes: this.classes, virtualClusters }
     const entries = this.coordinator.registry
     this.#stopRunningSingletons = startSingletons({ ...this.options, ...parts, entries, uptime, history })

@@ -1,47 +1,40 @@
 /** The steps of a manager's start, in their order. */
-import { waitForPoll } from '../client/batches.ts'
-import { createEventRecorder } from '../client/events.ts'
-import { retryTransient } from '../client/retry.ts'
-import { listClusters } from '../syncer/host/inventory.ts'
-import { getNonDefaultRules } from '../syncer/policy/host-rules.ts'
-import { omitIfLarge } from './api/capabilities.ts'
-import { startAuditLogCleanup } from './controller/audit-logs.ts'
-import { HostHistory } from './controller/expiry/host-history.ts'
-import { UptimeCounter } from './controller/expiry/uptime.ts'
-import { ClusterOwnership } from './leader-election/ownership.ts'
-import { installCrd, getInstallationNamespace } from './api/install-crd.ts'
-import { preparePolicy, reconcilePolicy } from './escalation/host.ts'
-import { KubeconfigExports } from './runtime/kubeconfigs/exports.ts'
-import { watchKubeconfigs } from './runtime/kubeconfigs/secret.ts'
-import { Reconciler } from './controller/reconciler.ts'
-import { needsReconcile, toOwner, type RunIfHeld } from './controller/queue.ts'
+import { waitForPoll } from '../../client/batches.ts'
+import { createEventRecorder } from '../../client/events.ts'
+import { listClusters } from '../../syncer/host/inventory.ts'
+import { startAuditLogCleanup } from '../controller/audit-logs.ts'
+import { HostHistory } from '../controller/expiry/host-history.ts'
+import { UptimeCounter } from '../controller/expiry/uptime.ts'
+import { ClusterOwnership } from '../leader-election/ownership.ts'
+import { KubeconfigExports } from '../runtime/kubeconfigs/exports.ts'
+import { watchKubeconfigs } from '../runtime/kubeconfigs/secret.ts'
+import { Reconciler } from '../controller/reconciler.ts'
+import { needsReconcile, toOwner, type RunIfHeld } from '../controller/queue.ts'
 import {
   clearStaleEndpoints,
   reopenPort,
   finishDeletion,
   resumeDeletions,
   warnAboutOrphans,
-} from './controller/startup.ts'
-import { claimDataFormat } from './state/data-format.ts'
-import { StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
-import { ReferencedObjects } from './runtime/settings/referenced-objects.ts'
-import { findStrayShards } from './replicas/host-caches.ts'
-import { ShardWorkload } from './controller/workload.ts'
-import { createBackupScheduler } from './controller/scheduled-backups.ts'
-import type { ReconcileContext } from './runtime/context.ts'
-import { StatusWriter } from './runtime/status-writer.ts'
-import { startLoadSampling } from './controller/load-sampling.ts'
-import { startUsageUpdates } from './controller/usage-status.ts'
-import { checkSettings } from './controller/weaker-settings.ts'
-import { getUid } from './api/ids.ts'
-import { watchVirtualClusters } from './api/informer.ts'
-import { readHostId } from './state/host-id.ts'
-import { serveOrphanRequests } from './state/orphan-requests.ts'
-import { installWithJob } from './init/helm-job.ts'
-import { createLocalInstaller } from './init/helm-local.ts'
-import type { InstallChart } from './init/helm.ts'
-import { Standby } from './ports/standby.ts'
-import { ValidSpecs } from './state/valid-specs.ts'
+} from '../controller/startup.ts'
+import { StateRegistry } from '../state/registry.ts'
+import { ReferencedObjects } from '../runtime/settings/referenced-objects.ts'
+import { findStrayShards } from '../replicas/host-caches.ts'
+import { ShardWorkload } from '../controller/workload.ts'
+import { createBackupScheduler } from '../controller/scheduled-backups.ts'
+import type { ReconcileContext } from '../runtime/context.ts'
+import { StatusWriter } from '../runtime/status-writer.ts'
+import { startLoadSampling } from '../controller/load-sampling.ts'
+import { startUsageUpdates } from '../controller/usage-status.ts'
+import { getUid } from '../api/ids.ts'
+import { watchVirtualClusters } from '../api/informer.ts'
+import { readHostId } from '../state/host-id.ts'
+import { serveOrphanRequests } from '../state/orphan-requests.ts'
+import { installWithJob } from '../init/helm-job.ts'
+import { createLocalInstaller } from '../init/helm-local.ts'
+import type { InstallChart } from '../init/helm.ts'
+import { Standby } from '../ports/standby.ts'
+import { ValidSpecs } from '../state/valid-specs.ts'
 import type { ManagerParts } from './parts.ts'
 
 /** Events are delayed so that they do not compete with the writes that a user is waiting for. */
@@ -49,30 +42,11 @@ const EVENT_DELAY_MS = 100
 
 /** @throws LeaseHeldError if a manager with a different data directory holds the Lease */
 export async function startManager(parts: ManagerParts): Promise<void> {
-  const { engines, storage, store, place, host, log } = parts.options
-  const { signal } = parts.stopping
-  // A stop does not wait for the start, so nothing would stop what a later step starts.
-  const step = <T>(work: T | Promise<T>): Promise<T> => Promise.resolve(work).finally(() => signal.throwIfAborted())
-  await step(retryTransient(() => installCrd(host, log, () => preparePolicy(parts.options))))
-  await step(parts.options.watchdog?.start(parts.leadership.leaseDurationMs))
-  const data = parts.options.installation ?? (await step(store.open(REGISTRY_KEYSPACE))).identity.seed
-  // Other managers look for the Lease there, so a host has one manager unless each is given its own namespace.
-  const namespace =
-    parts.options.namespace ?? (await step(retryTransient(() => getInstallationNamespace(host)))) ?? 'default'
-  const coordinator = parts.coordinator
-  const { version, isolation: { sandbox, gate } = {} } = parts.options
-  const capabilities = {
-    sandbox: sandbox !== undefined,
-    nodeServices: gate !== undefined,
-    namespaces: host.namespaces,
-    defaults: omitIfLarge({ isolation: parts.options.isolation, rules: getNonDefaultRules(parts.syncer.rules) }),
-  }
-  const candidate = { namespace, data, version, capabilities, ...(place !== undefined && { place }) }
-  await step(coordinator.join(candidate, signal))
-  claimDataFormat(coordinator.registry, log)
-  const { reportWeakening } = parts.options
-  reportWeakening?.(await step(checkSettings({ ...parts.options, namespace, entries: coordinator.registry })))
-  await step(retryTransient(() => reconcilePolicy(parts.options)))
+  const { engines, storage, store, host, log } = parts.options
+  const { coordinator, shutdown } = parts
+  const { signal, step } = shutdown
+  await parts.member.join(shutdown, async () => parts.options.watchdog?.start(parts.leadership.leaseDurationMs))
+  const { namespace } = parts.leadership
   await step(parts.replication?.start(() => parts.enqueueAll(parts.dns.listOwners())))
   await step(
     Promise.all([
@@ -133,7 +107,8 @@ export async function startManager(parts: ManagerParts): Promise<void> {
   await step(waitForPoll())
   warnAboutOrphans(startup, onHost)
   await step(waitForPoll())
-  parts.unsubscribe.push(
+  shutdown.add(
+    'intake',
     serveOrphanRequests({
       host: parts.host,
       namespace,
@@ -164,11 +139,13 @@ export async function startManager(parts: ManagerParts): Promise<void> {
     identity: parts.leadership.namespace,
     replica: coordinator.name,
     runIfHeld: parts.runIfHeld,
+    isHeld: (cluster) => coordinator.shards.isServing(coordinator.shards.getUnit(cluster)),
     clock: parts.options.clock,
     log,
     event: recordEvent,
   })
   parts.backups = backups
+  shutdown.add('work', () => backups.stop())
   await step(waitForPoll())
   let isReplaying = true
   const changes = informer.onEvent((event) => {
@@ -181,7 +158,8 @@ export async function startManager(parts: ManagerParts): Promise<void> {
     if (needsReconcile(event, writer)) parts.enqueue(toOwner(event.object))
   })
   isReplaying = false
-  parts.unsubscribe.push(
+  shutdown.add(
+    'intake',
     changes,
     parts.services.onChange((owner) => {
       if (informer.get(owner.namespace, owner.name) !== undefined) parts.enqueue(owner)
@@ -192,16 +170,18 @@ export async function startManager(parts: ManagerParts): Promise<void> {
       if (object !== undefined && !reconciler.isKubeconfigCurrent(object, text)) parts.enqueue(owner)
     }),
   )
-  parts.unsubscribe.push(startAuditLogCleanup({ ...parts.options, virtualClusters: informer }))
+  shutdown.add('intake', startAuditLogCleanup({ ...parts.options, virtualClusters: informer }))
   const leaseDurationMs = parts.leadership.leaseDurationMs
   parts.queue.start(parts.options.workers ?? 64, { reconciler, virtualClusters: informer, leaseDurationMs })
   const usage = { virtualClusters: informer, runtimes: parts.runtimes, statusWriter, syncer: parts.syncer }
-  parts.unsubscribe.push(startUsageUpdates({ ...usage, clock: parts.options.clock, log }))
-  parts.unsubscribe.push(startLoadSampling({ ...usage, clock: parts.options.clock, transfers: parts.transfers }))
+  shutdown.add('intake', startUsageUpdates({ ...usage, clock: parts.options.clock, log }))
+  shutdown.add('intake', startLoadSampling({ ...usage, clock: parts.options.clock, transfers: parts.transfers }))
   await step(waitForPoll())
   await coordinator.activate(
     new ShardWorkload({
       virtualClusters: informer,
+      shards: coordinator.shards,
+      clock: parts.options.clock,
       queue: parts.queue,
       runtimes: parts.runtimes,
       states,
@@ -210,6 +190,7 @@ export async function startManager(parts: ManagerParts): Promise<void> {
       syncer: parts.syncer,
       reopenPort: (object) => reopenPort(object, parts.services, coordinator),
       resume,
+      onHolderChange: (object) => backups.observe({ type: 'update', object }),
       startSingletons: () => parts.startSingletons(informer, uptime, history),
       stopSingletons: () => parts.stopSingletons(),
     }),
@@ -256,14 +237,14 @@ function createReconciler(
     kubeconfigs: new KubeconfigExports({
       host,
       clock,
-      signal: parts.stopping.signal,
+      signal: parts.shutdown.signal,
       enqueue: (one) => parts.enqueue(one),
     }),
     classes: parts.classes,
     trials: parts.trials,
     copies: parts.copies,
     store: parts.options.store,
-    storePlace: parts.options.installation === undefined ? 'data directory' : 'database',
+    storePlace: parts.options.isReplica ? 'database' : 'data directory',
     budget,
     unloader,
     runtimes: parts.runtimes,
@@ -278,7 +259,7 @@ function createReconciler(
     volatile,
     syncer: parts.syncer,
     now,
-    signal: parts.stopping.signal,
+    signal: parts.shutdown.signal,
     coordinator: parts.coordinator,
     // Helm runs in a Job if pods can reach the API servers, and on this machine otherwise.
     installChart: parts.services.reachable

@@ -1,39 +1,34 @@
 /** The settings and dependencies of a manager. */
-import type { EgressOptions } from '../apiserver/dial/egress-policy.ts'
-import type { Clock } from '../client/clock.ts'
-import type { Client } from '../client/contract.ts'
-import type { FairQueue } from '../client/queue.ts'
-import type { PortRange } from '../cluster/startup/ports.ts'
-import type { Log } from '../controllers/contract.ts'
-import type { Store } from '../store/contract.ts'
-import type { SyncerOptions } from '../syncer/syncer.ts'
-import type { EscalationOptions } from './escalation/host.ts'
-import type { IsolationDefaults } from './isolation/profiles.ts'
-import type { MemoryBudget } from './memory/budget.ts'
-import type { Watchdog } from './quarantine/watchdog.ts'
-import type { Coordinator, CoordinatorCallbacks } from './replicas/coordinator.ts'
-import type { InstallationMonitor } from './state/monitor.ts'
-import type { EngineName } from './api/auto-engine.ts'
-import type { Engines } from './engines/engine.ts'
-import type { StoredStates } from './engines/stored-states.ts'
-import type { Unloader } from './memory/unloader.ts'
-import type { TrafficMetrics } from './traffic/metrics.ts'
-import type { StandbyOptions } from './ports/standby.ts'
+import type { EgressOptions } from '../../apiserver/dial/egress-policy.ts'
+import type { Clock } from '../../client/clock.ts'
+import type { Client } from '../../client/contract.ts'
+import type { FairQueue } from '../../client/queue.ts'
+import type { PortRange } from '../../cluster/startup/ports.ts'
+import type { Log } from '../../controllers/contract.ts'
+import type { Store } from '../../store/contract.ts'
+import type { SyncerOptions } from '../../syncer/syncer.ts'
+import type { IsolationDefaults } from '../isolation/profiles.ts'
+import type { MemoryBudget } from '../memory/budget.ts'
+import type { Watchdog } from '../quarantine/watchdog.ts'
+import type { CoordinatorCallbacks, Member } from '../replicas/coordinator.ts'
+import type { InstallationMonitor } from '../state/monitor.ts'
+import type { EngineName } from '../api/auto-engine.ts'
+import type { Engines } from '../engines/engine.ts'
+import type { StoredStates } from '../engines/stored-states.ts'
+import type { Unloader } from '../memory/unloader.ts'
+import type { TrafficMetrics } from '../traffic/metrics.ts'
+import type { StandbyOptions } from '../ports/standby.ts'
 
-export interface ManagerOptions extends EscalationOptions {
+export interface ManagerOptions {
   readonly host: Client
   readonly engines: Engines
   readonly storage: StoredStates
   /** Holds the state registry. */
   readonly store: Store
-  /** The registry's seed. In a shared database, opening the registry to read it would fence the current leader. */
-  readonly installation?: string
-  createCoordinator(callbacks: CoordinatorCallbacks): Coordinator
+  /** Whether the store is a database that other replicas may share. */
+  readonly isReplica: boolean
+  createMember(callbacks: CoordinatorCallbacks): Member
   readonly monitor?: InstallationMonitor
-  /** Gets the time in milliseconds at which the settings were weakened, or 0. @default they are not compared */
-  readonly reportWeakening?: ((at: number) => void) | undefined
-  /** Whether the host runs in this process, and shares its store. @default false */
-  readonly hasEmbeddedHost?: boolean
   readonly budget: MemoryBudget
   readonly trafficMetrics: TrafficMetrics
   readonly countEngineMove: (to: EngineName) => void
@@ -44,8 +39,6 @@ export interface ManagerOptions extends EscalationOptions {
   readonly watchdog?: Watchdog | undefined
   /** Directory of uploaded backups that are waiting to be restored. */
   readonly incoming: string
-  /** The version of Tenantry, which `tenantry version` reads from the Lease. @default not reported */
-  readonly version?: string | undefined
   /** The pod that this process runs in. @default none */
   readonly pod?: { readonly namespace: string; readonly name: string }
   /** Whether states are kept only in memory and are lost when this process exits. */
@@ -60,10 +53,6 @@ export interface ManagerOptions extends EscalationOptions {
   readonly backupDir?: string | undefined
   /** Identifies the data directory and the current boot of its machine. See `Candidate.place`. */
   readonly place?: string
-  /** The namespace of the leader election Lease. @default the installation's namespace, or 'default' without one */
-  readonly namespace?: string
-  /** The lease duration. @default see LeaderElectorOptions */
-  readonly leaseSeconds?: number
   /** Called when leadership is lost. The manager can no longer write and should be stopped. */
   readonly onLost?: (reason: string) => void
   /** Whether the host can be restored to an earlier state while the store keeps its own. @default false */

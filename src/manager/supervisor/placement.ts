@@ -1,0 +1,40 @@
+/** Decides in which kind of worker a virtual cluster runs. Pure. */
+import type { KubeObject } from '../../machinery/object.ts'
+import { getQuarantineLevel, type QuarantineStatus } from '../api/quarantine.ts'
+import type { VirtualCluster } from '../api/virtual-cluster.ts'
+import type { WorkerKind } from '../replicas/coordinator.ts'
+
+export interface PlacementFacts {
+  /** Whether its spec or its class asks for a worker of its own. */
+  readonly wantsOwnWorker: boolean
+  readonly isPaused: boolean
+  readonly quarantine: QuarantineStatus | undefined
+}
+
+/** All that the supervisor keeps of a VirtualCluster. */
+export type PlacedCluster = KubeObject & PlacementFacts
+
+export function keepPlacement(object: KubeObject): PlacedCluster {
+  const { metadata, spec, status } = object as VirtualCluster
+  const { namespace, name, uid, resourceVersion } = metadata
+  return {
+    metadata: { namespace: namespace!, name: name!, uid: uid!, resourceVersion: resourceVersion! },
+    wantsOwnWorker: false,
+    isPaused: spec.paused === true && status?.phase === 'Paused',
+    quarantine: status?.quarantine,
+  }
+}
+
+/** Returns the kinds in the order of preference. A dedicated worker needs memory, so another kind follows it. */
+export function listWorkerKinds(cluster: PlacementFacts | undefined): readonly WorkerKind[] {
+  if (cluster === undefined) return ['shared']
+  const { wantsOwnWorker, isPaused, quarantine } = cluster
+  const isBlamed = quarantine?.suspicion !== undefined || Object.keys(quarantine?.strikes ?? {}).length > 0
+  const fallback = isBlamed ? 'isolated' : 'shared'
+  const level = getQuarantineLevel(quarantine)
+  // Nothing of the tenant runs for a cluster that is paused or stopped.
+  if (isPaused || level === 'stopped') return [fallback]
+  return wantsOwnWorker || level !== 'none' || quarantine?.suspicion?.delayed === true
+    ? ['dedicated', fallback]
+    : [fallback]
+}
