@@ -8,7 +8,9 @@ class Loop {
   now = 0
   readonly #later: (() => void)[] = []
   readonly #behind: (() => void)[] = []
+  readonly #timers = new Set<{ due: number; run: () => void }>()
   readonly timeSlicer: TimeSlicer
+  rounds = 0
   readonly log: string[] = []
   readonly busyMs: Record<string, number> = {}
   readonly stalls: [string, number][] = []
@@ -23,6 +25,11 @@ class Loop {
       onStall: (id, milliseconds) => this.stalls.push([id, milliseconds]),
       later: (run) => this.#later.push(run),
       behind: (run) => this.#behind.push(run),
+      after: (delayMs, run) => {
+        const timer = { due: this.now + delayMs, run }
+        this.#timers.add(timer)
+        return () => this.#timers.delete(timer)
+      },
     })
   }
 
@@ -36,11 +43,11 @@ class Loop {
     }
   }
 
-  /** Runs a step of one millisecond for a tenant with many tasks in flight. */
-  async workInBackground(id: string): Promise<void> {
+  /** Runs a step for a tenant with many tasks in flight. */
+  async workInBackground(id: string, stepMs = 1): Promise<void> {
     const wait = this.timeSlicer.follow(id, 100)
     if (wait !== undefined) await wait
-    this.now += 1
+    this.now += stepMs
   }
 
   /** Simulates one I/O poll and runs the work that it releases. Returns false if nothing is waiting. */
@@ -48,6 +55,8 @@ class Loop {
     await settle()
     this.log.push('|')
     const rounds = this.#later.splice(0)
+    for (const timer of this.#timers) if (timer.due <= this.now && this.#timers.delete(timer)) rounds.push(timer.run)
+    this.rounds += rounds.length
     for (const run of rounds) run()
     await settle()
     for (let next = this.#behind.shift(); next !== undefined; next = this.#behind.shift()) {
@@ -126,7 +135,32 @@ describe('TimeSlicer', () => {
       assert.ok(finishedAt < 80, `the scan ended after ${finishedAt} ms`)
     })
 
-  test('heavy background work takes short slices even while no other tenant is active', async () => {
+  test('heavy background work takes long slices only until a quiet tenant appears, and again after its silence', async () => {
+    const loop = new Loop(0.5, 0.15, 20)
+    for (let i = 0; i < 500; i++) void loop.workInBackground('ab'[i % 2], 0.25)
+    const measureLongestTick = async (): Promise<number> => {
+      let longestMs = 0
+      for (let i = 0; i < 20; i++) {
+        const before = loop.now
+        await loop.poll()
+        longestMs = Math.max(longestMs, loop.now - before)
+      }
+      return longestMs
+    }
+    assert.equal(await measureLongestTick(), 2)
+    assert.equal(loop.timeSlicer.enter('quiet'), undefined)
+    assert.equal(await measureLongestTick(), 0.25)
+    for (const [passedMs, tickMs] of [
+      [1900, 0.25],
+      [100, 2],
+    ]) {
+      loop.now += passedMs
+      void loop.timeSlicer.follow('a', 64)
+      assert.equal(await measureLongestTick(), tickMs)
+    }
+  })
+
+  test('heavy background work takes short slices soon after light work, even while no other tenant is active', async () => {
     const loop = new Loop(0.5, 0.15)
     /** Returns how many of three steps start without waiting. */
     const countImmediate = async (inFlight: number): Promise<number> => {
@@ -164,8 +198,10 @@ describe('TimeSlicer', () => {
    * Runs a backlog of background steps for 200 ms, and returns their start times. Each light tenant takes a step every
    * `everyMs` within `during`, and the event loop is otherwise idle.
    */
-  async function runBacklog({ lights = 9, everyMs = 5, stepMs = 1, during = [0, 200] }): Promise<number[]> {
-    const loop = new Loop(0.5, 0.15, 20)
+  async function runBacklog(
+    { lights = 9, everyMs = 5, stepMs = 1, during = [0, 200] },
+    loop = new Loop(0.5, 0.15, 20),
+  ): Promise<number[]> {
     const starts: number[] = []
     void settle().then(async () => {
       for (;;) {
@@ -197,6 +233,30 @@ describe('TimeSlicer', () => {
       [],
     )
     assert.ok(starts.length >= 135, `${starts.length} steps`)
+  })
+
+  test('a busy tenant that waits for reservations does not keep the event loop turning', async () => {
+    const loop = new Loop(0.5, 0.15, 20)
+    await runBacklog({}, loop)
+    // The loop polls 10,000 times in these 200 ms.
+    assert.ok(loop.rounds < 500, `${loop.rounds} rounds`)
+  })
+
+  test('a busy tenant whose steps are shorter than a sleep keeps its share', async () => {
+    const { length } = (await runBacklog({ lights: 1, stepMs: 0.2 })).filter((at) => at >= 100)
+    // A third of 100 ms has room for 166 steps.
+    assert.ok(length >= 155 && length <= 175, `${length} steps`)
+  })
+
+  test("a light tenant's request does not wait for the end of a sleep", async () => {
+    const loop = new Loop(0.15)
+    loop.now = 1000
+    void loop.timeSlicer.reserve('light')
+    void loop.workInBackground('busy')
+    while (await loop.poll());
+    void loop.work('light', 2, 0.2)
+    while (await loop.poll());
+    assert.deepEqual([loop.log.includes('light1'), loop.timeSlicer.waiting], [true, 1])
   })
 
   test('a backlog of requests yields to light tenants, but not to its own background work', async () => {

@@ -7,10 +7,11 @@
  * work needs the event loop again, is charged to its tenant. Unattributed time (sockets, garbage collection) results
  * from attributed work, so it is charged to the tenant that used the most, up to the same amount again. While several
  * tenants are active or one has much background work, slices are shorter, so that I/O is polled sooner and commits stay
- * small. An idle tenant has no state and no timer.
+ * small. While only tenants with much background work are active, slices are longer, because each tick costs a commit.
+ * An idle tenant has no state and no timer.
  *
  * A round with nothing to do repays a slice of debt, so a busy tenant gets all the time that others leave, except while
- * that time is reserved: see {@link Reservations}.
+ * that time is reserved: see {@link Reservations}. Rounds cannot shorten that wait, so the process sleeps between them.
  */
 import { eventLoop, TimeBudget, type EventLoop } from '../../store/time-budget.ts'
 import { Reservations } from './reservations.ts'
@@ -27,6 +28,8 @@ export interface TimeSlicerOptions extends Partial<EventLoop> {
   readonly grace?: number
   /** Monotonic milliseconds. @default performance.now */
   readonly clock?: () => number
+  /** Calls `run` after a delay, and returns a function that cancels the call. @default setTimeout */
+  readonly after?: (delayMs: number, run: () => void) => () => void
   /** Called right before a tenant's work starts or continues. @default none */
   readonly onTurn?: ((id: string) => void) | undefined
   /** Called after each round with the milliseconds in which a tenant's work ran or waited. @default none */
@@ -40,6 +43,11 @@ const MIN_STALL_MS = 1000
 
 /** Milliseconds for which tenants count as concurrently active after they last alternated. */
 const TOGETHER = 50
+
+/** The slice while only busy tenants are active. It is as long as a few commits, which bounds the work that a new pod meets. */
+const BULK_SLICE_MS = 2
+/** Slices stay short for this long after the activity of a tenant that has not been busy within the same time. */
+const QUIET_MS = 2000
 
 /** Up to this many in-flight tasks, a tenant counts as lightly loaded: see {@link TimeSlicer.follow}. */
 const FEW = 8
@@ -56,6 +64,16 @@ const WAVE = 250
 const COST_FACTOR = 2
 /** Debt above this is repaid at the usual rate, so that one long garbage collection cannot stall a tenant for seconds. */
 const MAX_RESERVED_DEBT_MS = 5
+/** The time between rounds while only reservations hold work back. Node has no shorter timer. */
+const SLEEP_MS = 1
+/** A sleep can outlast a debt. A tenant keeps up to this much of the surplus, so that sleeping does not reduce its share. */
+const MAX_SURPLUS_MS = 1
+
+/** The timer keeps the process alive, because work waits for it. */
+function startTimeout(delayMs: number, run: () => void): () => void {
+  const timer = setTimeout(run, delayMs)
+  return () => clearTimeout(timer)
+}
 
 /** A FIFO queue with constant-time removal from the front. */
 class Line {
@@ -101,7 +119,7 @@ type WorkKind = 'urgent' | 'ordinary' | 'background'
 
 interface Tenant {
   readonly id: string
-  /** Milliseconds that the tenant has used and that no round has credited yet. */
+  /** Milliseconds that the tenant has used and that no round has credited yet. A surplus is negative. */
   spent: number
   /** Milliseconds that the tenant has used in this round. */
   used: number
@@ -137,6 +155,7 @@ export class TimeSlicer {
   readonly #clock: () => number
   readonly #later: (run: () => void) => void
   readonly #behind: (run: () => void) => void
+  readonly #after: NonNullable<TimeSlicerOptions['after']>
   readonly #onTurn: TimeSlicerOptions['onTurn']
   readonly #onBusy: TimeSlicerOptions['onBusy']
   readonly #onStall: TimeSlicerOptions['onStall']
@@ -166,10 +185,16 @@ export class TimeSlicer {
   #last = ''
   /** The time until which slices are short. */
   #together = -Infinity
+  /** The time until which slices are long. It takes precedence. */
+  #bulkUntil = -Infinity
+  /** When a tenant that has not been busy lately was last active. */
+  #quietTenantAt = -Infinity
   /** Milliseconds that each tenant gets in this round. */
   #slice: number
   /** The deadline for running queued work, while that is in progress. */
   #until = Infinity
+  /** Cancels the timer of the next round. Undefined if that round follows the next I/O poll. */
+  #cancelSleep: (() => void) | undefined
 
   constructor(options: TimeSlicerOptions = {}) {
     this.#alone = options.slice ?? 0.5
@@ -182,6 +207,7 @@ export class TimeSlicer {
     this.#clock = options.clock ?? (() => performance.now())
     this.#later = options.later ?? eventLoop.later
     this.#behind = options.behind ?? eventLoop.behind
+    this.#after = options.after ?? startTimeout
     this.#lightSteps = new TimeBudget(LIGHT_BUDGET_MS, this.#clock, { later: this.#later, behind: this.#behind })
   }
 
@@ -221,6 +247,7 @@ export class TimeSlicer {
     this.#waiting++
     if (!this.#row.has(tenant)) tenant.waitingSince = now
     this.#row.add(tenant)
+    if (!this.#waitsForReservations(tenant, now)) this.#wake()
     return new Promise((resolve) => tenant.lines[kind].push(resolve))
   }
 
@@ -228,7 +255,7 @@ export class TimeSlicer {
    * Like {@link enter}, for work that results from a tenant's requests: its controllers and the syncing of its pods. A
    * tenant with a few tasks in flight continues immediately, within {@link LIGHT_BUDGET_MS}. A tenant with
    * thousands would lengthen every event-loop tick, and syncing any tenant's pod takes ten ticks. Its work therefore waits
-   * for short slices, even while no other tenant is active: work that has started cannot be held back, and a pod that
+   * for slices, even while no other tenant is active: work that has started cannot be held back, and a pod that
    * arrives later would wait for all of it.
    * @param inFlight the tenant's in-flight tasks of this kind, including this one
    */
@@ -237,6 +264,7 @@ export class TimeSlicer {
     if (inFlight > FEW) this.#markBusy(id, now)
     else if (this.reserve(id)) return this.#enterLightStep(id)
     this.#together = now + TOGETHER
+    if (now >= this.#quietTenantAt + QUIET_MS) this.#bulkUntil = this.#together
     if (!this.#open) this.#start()
     return this.#requestSlice(id, 'background', this.#clock())
   }
@@ -268,12 +296,27 @@ export class TimeSlicer {
 
   /** Records that a tenant is active. */
   #meet(id: string, now: number): void {
+    if (!this.#isBusy(id, now - QUIET_MS)) this.#meetQuietTenant(now)
     if (id === this.#last) return
     if (this.#last !== '') {
       this.#together = now + TOGETHER
-      this.#slice = this.#shared
+      this.#slice = this.#chooseSlice(now)
     }
     this.#last = id
+  }
+
+  /** A long slice that is in progress ends too. */
+  #meetQuietTenant(now: number): void {
+    this.#quietTenantAt = now
+    if (now >= this.#bulkUntil) return
+    this.#bulkUntil = -Infinity
+    this.#slice = this.#shared
+    if (this.#until !== Infinity) this.#until = Math.min(this.#until, now + this.#shared)
+  }
+
+  #chooseSlice(now: number): number {
+    if (now < this.#bulkUntil) return BULK_SLICE_MS
+    return now < this.#together ? this.#shared : this.#alone
   }
 
   #tenant(id: string): Tenant {
@@ -292,7 +335,7 @@ export class TimeSlicer {
     this.#since = this.#clock()
     this.#nobodys = 0
     this.#checkedAt = this.#since
-    this.#slice = this.#since < this.#together ? this.#shared : this.#alone
+    this.#slice = this.#chooseSlice(this.#since)
     this.#later(this.#round)
   }
 
@@ -343,7 +386,7 @@ export class TimeSlicer {
   #settle(): void {
     let most: Tenant | undefined
     for (const tenant of this.#tenants.values()) {
-      tenant.liable = Math.min(tenant.spent, tenant.liable + tenant.used)
+      tenant.liable = Math.min(Math.max(0, tenant.spent), tenant.liable + tenant.used)
       if (most === undefined || tenant.liable > most.liable) most = tenant
     }
     if (most === undefined || this.#slice >= this.#alone) return
@@ -354,6 +397,7 @@ export class TimeSlicer {
 
   /** Starts a round after an I/O poll: each tenant gets a slice. */
   readonly #round = (): void => {
+    this.#cancelSleep = undefined
     this.#charge(this.#clock())
     // Waiting counts too, or none of many busy tenants would appear busy.
     for (const tenant of this.#tenants.values())
@@ -367,18 +411,18 @@ export class TimeSlicer {
     // While time is reserved, unattributed time is mostly idle time and the work of the light tenants.
     if (reserved === 0) this.#settle()
     this.#nobodys = 0
-    this.#slice = this.#since < this.#together ? this.#shared : this.#alone
+    this.#slice = this.#chooseSlice(this.#since)
     // Time that other tenants had in the meantime reduces a tenant's debt to them.
     const passed = this.#since - this.#checkedAt
     const others = Math.max(1, this.#tenants.size - 1)
     this.#checkedAt = this.#since
     for (const tenant of this.#tenants.values()) {
       const had = passed - tenant.used
-      const yields = reserved > 0 && tenant.spent <= MAX_RESERVED_DEBT_MS && this.#isBusy(tenant.id, this.#since)
+      const yields = reserved > 0 && this.#yields(tenant, this.#since)
       const credit = yields ? had / (reserved * COST_FACTOR) : Math.max(this.#slice, had / others)
-      tenant.spent = Math.max(0, tenant.spent - credit)
+      tenant.spent = Math.max(yields ? -MAX_SURPLUS_MS : 0, tenant.spent - credit)
       tenant.used = 0
-      if (tenant.spent === 0 && !this.#row.has(tenant)) this.#tenants.delete(tenant.id)
+      if (tenant.spent <= 0 && !this.#row.has(tenant)) this.#tenants.delete(tenant.id)
     }
     this.#until = this.#since + this.#slice
     this.#step()
@@ -391,7 +435,8 @@ export class TimeSlicer {
     const next = now < this.#until ? this.#next(now) : undefined
     if (next === undefined) {
       this.#until = Infinity
-      this.#later(this.#round)
+      if (this.#maySleep(now)) this.#cancelSleep = this.#after(SLEEP_MS, this.#round)
+      else this.#later(this.#round)
       return
     }
     if (now - next.waitingSince >= MIN_STALL_MS) this.#onStall?.(next.id, now - next.waitingSince)
@@ -404,6 +449,29 @@ export class TimeSlicer {
     this.#row.delete(next)
     if (next.lines.urgent.length + countNonUrgent(next) > 0) this.#row.add(next)
     this.#behind(this.#step)
+  }
+
+  #maySleep(now: number): boolean {
+    for (const tenant of this.#row) if (!this.#waitsForReservations(tenant, now)) return false
+    return this.#row.size > 0
+  }
+
+  /** Starts the next round after the next I/O poll. */
+  #wake(): void {
+    if (this.#cancelSleep === undefined) return
+    this.#cancelSleep()
+    this.#cancelSleep = undefined
+    this.#later(this.#round)
+  }
+
+  /** Whether only the passing of time lets a tenant run again. */
+  #waitsForReservations(tenant: Tenant, now: number): boolean {
+    return this.#reservations.count(now) > 0 && this.#yields(tenant, now) && !this.#mayRun(tenant, now)
+  }
+
+  /** Whether reservations slow the repayment of a tenant's debt. */
+  #yields({ id, spent }: Tenant, now: number): boolean {
+    return spent <= MAX_RESERVED_DEBT_MS && this.#isBusy(id, now)
   }
 
   /** The next tenant in the round. */
