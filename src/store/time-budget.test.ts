@@ -7,11 +7,11 @@ import { eventLoop, setTickLimit, TimeBudget } from './time-budget.ts'
 /** An event loop with a simulated clock. `run` returns the log of the steps, with a bar for each I/O poll. */
 function createLoop() {
   const [log, immediates, timers] = [[], [], []]
-  let nowMs = 0
+  let [nowMs, polls] = [0, 0]
   const steady = () => nowMs
   return {
     timers,
-    createLimit: () => new TickLimit({ steady, after: (_, run) => timers.push(run) }),
+    createLimit: () => new TickLimit({ steady, after: (_, run) => timers.push(run) }, () => polls),
     createBudget: (ms) => new TimeBudget(ms, steady, { ...eventLoop, later: (run) => immediates.push(run) }),
     async step(budget, name, ms) {
       await budget.waitForTurn()
@@ -22,7 +22,9 @@ function createLoop() {
       await yieldToOthers()
       while (immediates.length > 0) {
         log.push('|')
-        for (const run of [...timers.splice(0), ...immediates.splice(0)]) {
+        for (const run of timers.splice(0)) run()
+        polls++
+        for (const run of immediates.splice(0)) {
           run()
           await yieldToOthers()
         }
@@ -62,11 +64,32 @@ test('TickLimit defers the budgets of a long tick, except the one that has waite
   assert.equal(await loop.run(), 'a | a b | a c | a d | a |')
 })
 
-test('TickLimit admits every budget of a short tick, and has no timer once they are idle', () => {
+test('TickLimit admits every budget of a short tick, and starts no timer', () => {
   const { createLimit, timers } = createLoop()
   const limit = createLimit()
-  assert.deepEqual([limit.admit({}), limit.admit({}), timers.length], [true, true, 1])
-  timers.shift()()
-  timers.shift()()
-  assert.equal(timers.length, 0)
+  assert.deepEqual([limit.admit({}), limit.admit({}), timers.length], [true, true, 0])
+})
+
+test('TickLimit counts the unbudgeted work of a tick that follows a rejection', () => {
+  let [nowMs, polls, timer] = [0, 0, undefined]
+  const limit = new TickLimit({ steady: () => nowMs, after: (_, run) => (timer = run) }, () => polls)
+  const [first, second] = [{}, {}]
+  limit.admit({})
+  nowMs += MAX_TICK_MS
+  assert.deepEqual([limit.admit(first), limit.admit(second)], [false, false])
+  timer()
+  polls++
+  nowMs += MAX_TICK_MS
+  assert.deepEqual([limit.admit(second), limit.admit(first)], [false, true])
+})
+
+test("TickLimit ends a tick at the event loop's I/O poll", async () => {
+  let nowMs = 0
+  const limit = new TickLimit({ steady: () => nowMs, after: () => undefined })
+  await yieldToOthers()
+  limit.admit({})
+  nowMs += MAX_TICK_MS
+  assert.equal(limit.admit({}), false)
+  await yieldToOthers()
+  assert.equal(limit.admit({}), true)
 })

@@ -8,10 +8,13 @@ export interface EventLoop {
   readonly behind: (run: () => void) => void
 }
 
+/** Its `then` is cheaper than `queueMicrotask`, which creates an AsyncResource. */
+const RESOLVED = Promise.resolve()
+
 export const eventLoop: EventLoop = {
   later: (run) => void setImmediate(run),
   // A nextTick scheduled from a microtask runs after all microtasks, and the next one after their writes to TLS.
-  behind: (run) => queueMicrotask(() => process.nextTick(() => process.nextTick(run))),
+  behind: (run) => void RESOLVED.then(() => process.nextTick(() => process.nextTick(run))),
 }
 
 let tickLimit: TickLimit | undefined
