@@ -24,7 +24,8 @@ const TAINTS_COST: Cost = {
   fix: 'use fewer tolerations or taints',
 }
 
-const CLOSED_INDEX = 'closing'
+/** Index of nodes by {@link listChanges}, so that the cost of translating a pod does not grow with the other nodes. */
+const CHANGES_INDEX = 'tenant-changes'
 const NONE: ReadonlySet<string> = new Set()
 const CORDON: Taint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
 
@@ -60,13 +61,13 @@ export class TenantNodes implements LabelledNodes {
     this.#hostResources = hosts
     this.#informer = client.informer(resources.nodes)
     this.daemonSets = client.informer(workloads.daemonsets)
-    this.#informer.addIndex(CLOSED_INDEX, (node) => (getBlockingTaints(node).length > 0 ? ['yes'] : []))
+    this.#informer.addIndex(CHANGES_INDEX, listChanges)
   }
 
   /** Returns the names of the host nodes that the tenant has closed to new pods with these tolerations. */
   closed(tolerations: readonly Toleration[]): string[] {
     const out: string[] = []
-    for (const node of this.#informer.byIndex(CLOSED_INDEX, 'yes'))
+    for (const node of this.#listChanged('closed'))
       // A host node is also closed if a private node has the same name, because their pods could not be told apart.
       if (this.#isHostNode(node) && (!isMirroredNode(node) || hasUntoleratedTaint(node, tolerations)))
         out.push(node.metadata.name!)
@@ -74,9 +75,7 @@ export class TenantNodes implements LabelledNodes {
   }
 
   get keys(): ReadonlySet<string> {
-    this.#keys ??= new Set(
-      this.#informer.list().flatMap((node) => (isMirroredNode(node) ? Object.keys(getTenantLabels(node)) : [])),
-    )
+    this.#keys ??= new Set(this.#listChanged('labelled').flatMap((node) => Object.keys(getTenantLabels(node))))
     return this.#keys
   }
 
@@ -92,9 +91,7 @@ export class TenantNodes implements LabelledNodes {
 
   /** The mirrored nodes on which the tenant has declared resources. */
   get declaring(): readonly NodeObject[] {
-    return (this.#declared ??= this.#informer
-      .list()
-      .filter((node) => isMirroredNode(node) && listDeclaredResources(node).length > 0))
+    return (this.#declared ??= this.#listChanged('declaring'))
   }
 
   nodes(): readonly Node[] {
@@ -158,10 +155,24 @@ export class TenantNodes implements LabelledNodes {
     }
   }
 
+  #listChanged(change: NodeChange): NodeObject[] {
+    return this.#informer.byIndex(CHANGES_INDEX, change)
+  }
+
   /** Whether the host has a node of this name. The host scheduler cannot choose any other node. */
   #isHostNode({ metadata }: NodeObject): boolean {
     return this.#host.get('', metadata.name!) !== undefined
   }
+}
+
+type NodeChange = 'closed' | 'labelled' | 'declaring'
+
+function listChanges(node: NodeObject): NodeChange[] {
+  const changes: NodeChange[] = getBlockingTaints(node).length > 0 ? ['closed'] : []
+  if (!isMirroredNode(node)) return changes
+  if (Object.keys(getTenantLabels(node)).length > 0) changes.push('labelled')
+  if (listDeclaredResources(node).length > 0) changes.push('declaring')
+  return changes
 }
 
 /** Whether a DaemonSet targets only the virtual cluster's private nodes. */
