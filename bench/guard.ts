@@ -1,5 +1,6 @@
 /**
- * Counts the writes to the store, and their bytes, that an API request, a virtual cluster and a synced pod cause. It fails
+ * Counts the writes to the store, and their bytes, that an API request, a virtual cluster and a synced pod cause, and the
+ * event-loop ticks and timers with which the manager schedules background work. It fails
  * unless the counts are exactly those of guard.json. heap.ts measures the figures that vary between runs.
  *
  * Usage: node bench/guard.ts [--accept]     --accept records the counts
@@ -14,6 +15,7 @@ import { createCluster, resources } from '../src/index.ts'
 import { StoredRange, type Transaction } from '../src/store/range.ts'
 import { findDifferences, flatten, type Costs } from './guard/costs.ts'
 import { buildPod } from './guard/pod.ts'
+import { countScheduling } from './guard/scheduling.ts'
 
 const BASELINE_FILE = join(import.meta.dirname, 'guard.json')
 /** Long enough for the writes that follow an operation, such as events and usage status. */
@@ -23,7 +25,7 @@ const BASE64 = /[\w+/]{64}(?:[\w+/=]|\\n)*/g
 const at = { namespace: 'default' }
 
 const { values: flags } = parseArgs({ options: { accept: { type: 'boolean', default: false } } })
-const costs: Costs = {}
+const costs: Costs = await countScheduling()
 let counts: Record<string, number> = {}
 
 const { committed } = StoredRange.prototype
