@@ -13,7 +13,7 @@ import type { KubeObject } from '../src/machinery/object.ts'
 import type { VirtualCluster } from '../src/manager/api/virtual-cluster.ts'
 import { end, Tenantry } from '../test/support/tenantry.ts'
 import { ITEMS, MEMORY_FIGURES } from './page/sizing.ts'
-import { pause, publish, readRss, report } from './report.ts'
+import { pause, publish, readPeakRss, readRss, report } from './report.ts'
 
 const COUNT = Number(process.argv[2] ?? 200)
 const PODS = Number(process.argv[3] ?? 20)
@@ -92,7 +92,7 @@ try {
     await run(COUNT * PODS)
     await pause(COLLECTED_MS)
     each('pod', COUNT * (PODS - 1), used, await taken(), 0)
-    publish({ name: 'Peak memory of the manager, while all pods start', value: readPeakMiB(), unit: 'MiB' })
+    publish({ name: 'Peak memory of the manager, while all pods start', value: readPeakRss(pid), unit: 'MiB' })
   } finally {
     await Promise.all(tenants.map((tenant) => tenant.close()))
   }
@@ -128,15 +128,11 @@ function each(what: keyof typeof ITEMS, count: number, before: Taken, after: Tak
     name: MEMORY_FIGURES[what],
     value: ((after.memory - before.memory) * 1024) / count,
     unit: 'KiB',
-    comparison: `all together ${after.memory.toFixed(0)} MiB, at most ${readPeakMiB().toFixed(0)} MiB until then`,
+    comparison: `all together ${after.memory.toFixed(0)} MiB, at most ${readPeakRss(pid).toFixed(0)} MiB until then`,
   })
   report({ name: `${name}: CPU`, value: (after.cpu - before.cpu) / count, unit: 'ms' })
   publish({ name: `${name}: requests to the host`, value: (after.requests - before.requests - own) / count, unit: '' })
   report({ name: `${name}: read`, value: (after.read - before.read) / count, unit: 'KiB' })
-}
-
-function readPeakMiB(): number {
-  return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }
 
 async function connect(name: string): Promise<HttpsClient> {
