@@ -229,6 +229,7 @@ class EmbeddedCluster implements Cluster {
     const { range } = this
     const components = this.#components
     range.observeUsage(undefined)
+    range.observeCommits(undefined)
     this.#unloadedRevision = range.revision
     this.#state = 'unloaded'
     this.#isUnused = this.#awaitsClient = false
@@ -448,6 +449,8 @@ class EmbeddedCluster implements Cluster {
     if (this.#state === 'stopped') throw new Error('the cluster is stopped')
     const { range } = this
     const options = this.#options
+    // Clusters share a commit, and what follows it must not count as the turn of another one.
+    range.observeCommits(() => options.runtime.onTurn?.(options.id))
     const changed = this.#identity.complete(range)
     const identity = this.#identity.used
     const server = createApiServer(
@@ -506,6 +509,7 @@ class EmbeddedCluster implements Cluster {
   async #stop(): Promise<void> {
     if (this.#proxied !== undefined) await this.#proxied.drain()
     this.#state = 'stopped'
+    this.#range?.observeCommits(undefined)
     const components = this.#components
     for (const cancel of this.#cancellations) cancel()
     components?.lazyControllers.stop()

@@ -205,6 +205,14 @@ const ALERTS: readonly Alert[] = [
     advice: 'See its condition Quarantined.',
   },
   {
+    name: 'VirtualClusterSuspected',
+    severity: 'warning',
+    pending: '1m',
+    expr: toQuery('tenantry_suspected{OWN} > 0'),
+    summary: 'A virtual cluster has or may have ended or blocked a worker or the manager.',
+    advice: 'See its condition Quarantined.',
+  },
+  {
     name: 'ClassNotApplied',
     severity: 'warning',
     pending: '30m',

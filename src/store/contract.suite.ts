@@ -601,6 +601,17 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         await own.close()
       })
 
+      it('announces each commit before its events', async () => {
+        const own = await make({})
+        const range = await own.open('a')
+        const seen: unknown[] = []
+        range.watch('core/pods/', 1, (event) => seen.push(event.revision))
+        range.observeCommits(() => seen.push('commit'))
+        await range.write([put('core/pods/d/a', ''), put('core/pods/d/b', '')])
+        assert.deepEqual(seen, ['commit', 2, 3])
+        await own.close()
+      })
+
       it("reports a listener's exception and continues", async () => {
         const errors: unknown[] = []
         const own = await make({ onError: (error) => errors.push(error) })

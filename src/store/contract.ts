@@ -99,6 +99,8 @@ export interface Range {
   readonly usage: Usage
   /** Sets the one listener that is called whenever `usage` has changed. */
   observeUsage(listener: (() => void) | undefined): void
+  /** Sets the one listener that is called for each commit, before the watchers and the writer learn of it. */
+  observeCommits(listener: (() => void) | undefined): void
   /** Returns the latest committed value. */
   get(key: string): Entry | undefined
   /** Returns the latest value, committed or pending. A read-modify-write starts from this value. */

@@ -57,6 +57,7 @@ export class StoredRange implements Range {
   #encoding = false
   readonly #usage = new UsageCounter()
   #onUsage: (() => void) | undefined
+  #onCommit: (() => void) | undefined
 
   constructor(owner: RangeOwner, identity: RangeIdentity, revision: number, base: readonly BaseEntry[] | undefined) {
     this.#owner = owner
@@ -85,6 +86,10 @@ export class StoredRange implements Range {
 
   observeUsage(listener: (() => void) | undefined): void {
     this.#onUsage = listener
+  }
+
+  observeCommits(listener: (() => void) | undefined): void {
+    this.#onCommit = listener
   }
 
   get(key: string): Entry | undefined {
@@ -255,6 +260,7 @@ export class StoredRange implements Range {
 
   /** Publishes a transaction that is on disk to readers and watchers. Transactions arrive in revision order. */
   committed(transaction: Transaction): void {
+    this.#onCommit?.()
     const events: StoreEvent[] = []
     const time = this.#owner.now()
     for (const { type, entry } of transaction.changes) {

@@ -81,7 +81,7 @@ test("the alerts and the panels find their series among a real manager's metrics
   for (const { targets } of panels) await prometheus.expectData(targets[0].expr.replaceAll('$namespace', 'here'))
   // These have series only after a virtual cluster has caused an exit, and only with SQLite.
   const selectors = rules.flatMap(({ expr }) => expr.match(/\w+\{job="[^"]*",namespace="here"/g))
-  for (const selector of selectors.filter((one) => !/^tenantry_(quarantined|store_writable)/.test(one)))
+  for (const selector of selectors.filter((one) => !/^tenantry_(quarantined|suspected|store_writable)/.test(one)))
     await prometheus.expectData(`${selector}}`)
   await prometheus.expectAlerts('TenantryReplicaMissing')
   await end(child, 'SIGKILL')

@@ -12,12 +12,19 @@ function spinForever(): void {
   for (;;);
 }
 
+const leaked = []
+
 const FAULTS: Record<string, () => void> = {
   crash: () => queueMicrotask(crash),
   'crash-later': () => void setTimeout(crash, 1),
   stall: spinForever,
   allocate() {
     for (const kept = []; ;) kept.push(Array.from({ length: 10_000 }, Math.random))
+  },
+  leak: () => void leaked.push(Array(500_000).fill(0.5)),
+  block() {
+    const end = process.threadCpuUsage().user + 1_600_000
+    while (process.threadCpuUsage().user < end) for (let i = 0; i < 1_000_000; i++);
   },
   kill: () => process.kill(process.pid, 'SIGKILL'),
   freeze: () => process.kill(process.pid, 'SIGSTOP'),

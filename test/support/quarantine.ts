@@ -73,8 +73,9 @@ export class FaultyManager implements AsyncDisposable {
     if (this.child !== undefined) await end(this.child, 'SIGKILL')
     const words = `manager --kubeconfig ${this.host.path('kubeconfig')} --data-dir ${this.host.path('data')} ${this.#flags}`
     const env = { NODE_OPTIONS: `${WITH_FAULTS.NODE_OPTIONS} ${nodeOptions}` }
-    this.child = (await this.#cli.start(words, env)).child
-    this.log = ''
+    const { child, errors } = await this.#cli.start(words, env)
+    this.child = child
+    this.log = errors
     this.child.stderr!.on('data', (piece) => (this.log += piece))
   }
 

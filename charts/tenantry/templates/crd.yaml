@@ -1309,7 +1309,7 @@ spec:
                           time:
                             type: string
                             format: date-time
-                            description: When the process exited, or when the last block ended.
+                            description: When the process exited, or the last block ended.
                           cause:
                             type: string
                             enum:
@@ -1332,7 +1332,7 @@ spec:
                             description: The number of blocks of over a second, if the process did not exit.
                     suspicion:
                       type: object
-                      description: Set while the virtual cluster is one of several that may have caused an exit.
+                      description: Set while the virtual cluster is one of several that may have caused an exit or long blocks.
                       required:
                         - time
                         - delayed
@@ -1340,13 +1340,16 @@ spec:
                         time:
                           type: string
                           format: date-time
-                          description: When the manager or the worker exited.
+                          description: When the process exited, or the last block ended.
                         delayed:
                           type: boolean
                           description: Whether it starts after the other suspects or, if the manager has workers, has a worker to itself.
                         worker:
                           type: string
                           description: The name of the worker, if the manager has workers.
+                        blocks:
+                          type: integer
+                          description: The number of blocks of over a second, if the process did not exit.
                 backup:
                   type: object
                   description: The last scheduled backup that succeeded. The condition BackedUp reports failures.

@@ -209,6 +209,15 @@ spec:
             summary: A virtual cluster has crashed or stalled the manager twice.
             description: See its condition Quarantined.
             runbook_url: docs/operations/monitoring.md#alerts
+        - alert: TenantryVirtualClusterSuspected
+          expr: {{ printf "tenantry_suspected{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: A virtual cluster has or may have ended or blocked a worker or the manager.
+            description: See its condition Quarantined.
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryClassNotApplied
           expr: {{ printf "max by (namespace, class) (tenantry_class_virtual_clusters_behind{job=\"tenantry-manager\",namespace=\"%v\"}) > 0" .Release.Namespace | toJson }}
           for: 30m

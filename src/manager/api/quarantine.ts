@@ -16,14 +16,16 @@ export interface Strike {
   readonly blocks?: number
 }
 
-/** The virtual cluster is one of several that may have caused an exit. */
+/** The virtual cluster is one of several that may have caused an exit or a series of long blocks. */
 export interface Suspicion {
-  /** The time of the exit, which also identifies it. RFC 3339. */
+  /** The time of the exit or of the last block, which also identifies it. RFC 3339. */
   readonly time: string
   /** Whether the cluster is observed apart from the other suspects: it starts after them, or has a worker to itself. */
   readonly delayed: boolean
-  /** The name of the worker that has exited, if the manager has workers. */
+  /** The name of the worker, if the manager has workers. */
   readonly worker?: string
+  /** Set if the process did not exit: the number of blocks of over a second. */
+  readonly blocks?: number
 }
 
 export interface QuarantineStatus {
@@ -84,7 +86,8 @@ export function dropExpiredStrikes(status: QuarantineStatus, now: number): Quara
   return recent.length === 0 ? undefined : Object.fromEntries(recent)
 }
 
-const EXIT_TIME = { type: 'string', format: 'date-time', description: 'When the manager or the worker exited.' }
+const TIME = { type: 'string', format: 'date-time', description: 'When the process exited, or the last block ended.' }
+const BLOCKS = { type: 'integer', description: 'The number of blocks of over a second, if the process did not exit.' }
 const WORKER = { type: 'string', description: 'The name of the worker, if the manager has workers.' }
 
 export const QUARANTINE_SCHEMA = {
@@ -100,7 +103,7 @@ export const QUARANTINE_SCHEMA = {
         type: 'object',
         required: ['time', 'cause', 'work'],
         properties: {
-          time: { ...EXIT_TIME, description: 'When the process exited, or when the last block ended.' },
+          time: TIME,
           cause: { type: 'string', enum: ['Crash', 'Stall', 'OutOfMemory'], description: 'What the fault was.' },
           work: {
             type: 'string',
@@ -108,25 +111,23 @@ export const QUARANTINE_SCHEMA = {
             description: 'What ran for the virtual cluster.',
           },
           worker: WORKER,
-          blocks: {
-            type: 'integer',
-            description: 'The number of blocks of over a second, if the process did not exit.',
-          },
+          blocks: BLOCKS,
         },
       },
     },
     suspicion: {
       type: 'object',
-      description: 'Set while the virtual cluster is one of several that may have caused an exit.',
+      description: 'Set while the virtual cluster is one of several that may have caused an exit or long blocks.',
       required: ['time', 'delayed'],
       properties: {
-        time: EXIT_TIME,
+        time: TIME,
         delayed: {
           type: 'boolean',
           description:
             'Whether it starts after the other suspects or, if the manager has workers, has a worker to itself.',
         },
         worker: WORKER,
+        blocks: BLOCKS,
       },
     },
   },

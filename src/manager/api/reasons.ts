@@ -109,7 +109,7 @@ export const REASONS = {
     SyncStopped: 'Its syncer was the cause. The control plane is dedicated, and nothing is synced.',
     Stopped: 'Its reconciliation has earned a strike during the quarantine, so the virtual cluster does not start.',
     FirstStrike: 'The virtual cluster has crashed, stalled or repeatedly blocked a manager or a worker once.',
-    Suspected: 'The virtual cluster is one of several that may have ended a manager or a worker.',
+    Suspected: 'The virtual cluster is one of several that may have ended or blocked a manager or a worker.',
   },
   ControlPlanePod: {
     Running: 'The dedicated control plane runs in the pod that the message names.',

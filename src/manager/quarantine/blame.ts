@@ -1,5 +1,5 @@
 /**
- * Decides which virtual clusters are blamed for an exit. Pure.
+ * Decides which virtual clusters are blamed for an exit or for long blocks. Pure.
  *
  * The cluster that has caused an exit gets a strike. Without one, the likely causes become suspects.
  *
@@ -10,6 +10,7 @@
  */
 import type { QuarantineStatus, Strike, Suspicion } from '../api/quarantine.ts'
 import type { ClusterReference, Culprit, Evidence, WatchedCluster } from './evidence.ts'
+import type { Block } from './protocol.ts'
 
 /** The suspects of a crash, of which busy time and memory are no sign. Bounds the writes of a report, and the bisection. */
 export const MAX_CRASH_SUSPECTS = 32
@@ -37,9 +38,23 @@ const toFinding = ({ namespace, name, uid }: ClusterReference, patch: Finding['p
   patch,
 })
 
-export function giveStrike({ cluster, work: seen }: Culprit, id: string, strike: Omit<Strike, 'work'>): Finding {
+function giveStrike({ cluster, work: seen }: Culprit, id: string, strike: Omit<Strike, 'work'>): Finding {
   const work = cluster.isUnsynced === true ? 'Reconcile' : seen === 'ControlPlane' && !cluster.isPacked ? 'Sync' : seen
   return toFinding(cluster, { strikes: { [id]: { ...strike, work } } })
+}
+
+/**
+ * Blames a series of long blocks. Without a culprit, the cluster that had the latest turn before each becomes a suspect, which
+ * moves it away from the other clusters of a worker.
+ */
+export function blameBlocks(
+  { cluster, work }: Block,
+  id: string,
+  series: Pick<Strike, 'time' | 'blocks' | 'worker'>,
+): Finding {
+  if (work !== undefined) return giveStrike({ cluster, work }, id, { ...series, cause: 'Stall' })
+  const delayed = series.worker !== undefined && cluster.trial === 'started-late'
+  return toFinding(cluster, { suspicion: { ...series, delayed } })
 }
 
 /** Blames the exit of a manager without workers, or of a worker whose supervisor has ended too. */

@@ -1,5 +1,12 @@
 /** The conditions that follow from `status.quarantine`. Pure. */
-import { getQuarantineLevel, isSyncStopped, listStrikes, type Strike, type Suspicion } from '../api/quarantine.ts'
+import {
+  findLatestBlame,
+  getQuarantineLevel,
+  isSyncStopped,
+  listStrikes,
+  type Strike,
+  type Suspicion,
+} from '../api/quarantine.ts'
 import type { ConditionUpdate } from '../api/reasons.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 
@@ -35,8 +42,7 @@ export function describeQuarantine({ metadata, status }: VirtualCluster): Condit
   const { suspicion } = status.quarantine
   if (latest === undefined) return suspicion && ['Quarantined', 'False', 'Suspected', describeSuspicion(suspicion)]
   const what = `the virtual cluster's ${WORK[latest.work]} ${describeFault(latest)} at ${latest.time}`
-  const isSuspectedAgain = suspicion !== undefined && Date.parse(suspicion.time) > Date.parse(latest.time)
-  const since = isSuspectedAgain ? `; since then, ${describeExit(suspicion)}` : ''
+  const since = findLatestBlame(status.quarantine) === suspicion ? `; since then, ${describeIncident(suspicion!)}` : ''
   if (level === 'none')
     return ['Quarantined', 'False', 'FirstStrike', `${what}; a second strike within a day quarantines it${since}`]
   const lift = `the host administrator lifts the quarantine with: kubectl patch virtualcluster ${metadata.name!} -n ${metadata.namespace!} --subresource status --type merge -p '{"status":{"quarantine":null}}'`
@@ -52,10 +58,14 @@ function describeFault({ cause, worker, blocks }: Strike): string {
   return `${cause === 'Crash' ? 'crashed' : 'stalled'} ${process}`
 }
 
-const describeExit = ({ time, worker }: Suspicion): string =>
-  `${worker === undefined ? 'a manager' : `the worker ${worker}`} exited at ${time} without a known culprit, and this virtual cluster was among the most active in it`
+function describeIncident({ time, worker, blocks }: Suspicion): string {
+  const process = worker === undefined ? 'a manager' : `the worker ${worker}`
+  return blocks === undefined
+    ? `${process} exited at ${time} without a known culprit, and this virtual cluster was among the most active in it`
+    : `${process} was blocked ${blocks} times for over a second, most recently at ${time}, each time after work for this virtual cluster`
+}
 
 function describeSuspicion(suspicion: Suspicion): string {
   const end = suspicion.worker === undefined ? 'if the manager keeps running' : 'within an hour'
-  return `${describeExit(suspicion)}; the suspicion ends by itself ${end}`
+  return `${describeIncident(suspicion)}; the suspicion ends by itself ${end}`
 }

@@ -104,11 +104,11 @@ export class Investigator {
     this.grownBytes = Math.max(0, sample.usedBytes - this.#peakBytes)
     this.skipGrowth(sample.usedBytes)
     const current = this.#tallies.get(getSlot(sample.turn))
+    // Before the turns that have followed the block are seen.
+    const ended = !sample.isBlocked && this.blockedMs > MIN_BLOCK_MS ? this.#describeBlock() : undefined
     this.#share(this.#decay(sample, current), current, cpuMs)
 
-    let ended: Block | undefined
     if (!sample.isBlocked) {
-      if (this.blockedMs > MIN_BLOCK_MS) ended = this.#describeBlock()
       this.blockedMs = 0
       this.#steps.clear()
     }
@@ -209,11 +209,12 @@ export class Investigator {
     return this.#steps.entries().find(([, { cpuMs }]) => cpuMs > this.blockedMs / 2)?.[0]
   }
 
-  #describeBlock(): Block {
+  #describeBlock(): Block | undefined {
     const blocker = this.#findBlocker()
-    if (blocker === undefined) return { cpuMs: this.blockedMs, suspect: this.#latest?.cluster }
+    if (blocker === undefined)
+      return this.#latest && { cpuMs: this.blockedMs, cluster: this.#latest.cluster, work: undefined }
     const { work, cpuMs } = this.#steps.get(blocker)!
-    return { cpuMs, culprit: { cluster: blocker.cluster, work } }
+    return { cpuMs, cluster: blocker.cluster, work }
   }
 }
 

@@ -2,7 +2,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { Connection } from '../../client/connection.ts'
 import type { Strike } from '../api/quarantine.ts'
-import type { Culprit, WatchedCluster } from './evidence.ts'
+import type { WatchedCluster } from './evidence.ts'
 
 /** Indexes into `WatchdogData.cells`. */
 export const CELL = {
@@ -61,8 +61,7 @@ export type WatchdogMessage =
 /** A long block of the event loop that has ended. The watchdog sends it with its next ping. */
 export interface Block {
   readonly cpuMs: number
-  /** The cluster in whose turns that time has passed. */
-  readonly culprit?: Culprit
-  /** Without a culprit: the cluster that has had the latest turn. */
-  readonly suspect?: WatchedCluster | undefined
+  readonly cluster: WatchedCluster
+  /** Undefined if the time has passed outside of the cluster's own turns, and the cluster has only had the latest turn. */
+  readonly work: Strike['work'] | undefined
 }

@@ -12,7 +12,7 @@ import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { ownFile } from '../../machinery/own-file.ts'
 import { blameEarlierExits } from './exits.ts'
-import { giveStrike, nameBlamed, type Finding } from './blame.ts'
+import { blameBlocks, nameBlamed, type Finding } from './blame.ts'
 import { BlockCounter } from './blocks.ts'
 import { CollectionMeter } from './collection-meter.ts'
 import { getEvidenceFile, removeEvidence, type WatchedCluster } from './evidence.ts'
@@ -60,7 +60,8 @@ export class Watchdog {
   /** By slot. Slot 0 is not used. */
   readonly #clusters: (WatchedCluster | undefined)[] = [undefined]
   readonly #freeSlots: number[] = []
-  readonly #blocks = new BlockCounter()
+  readonly #ownBlocks = new BlockCounter()
+  readonly #suspectedBlocks = new BlockCounter()
   readonly #collections = new CollectionMeter()
   #turn = NOBODY
   /** Undefined unless the watchdog is started. */
@@ -110,7 +111,8 @@ export class Watchdog {
     if (this.#stallMs === undefined || (code === undefined && cluster === undefined)) return
     const slot = code === undefined ? (this.#freeSlots.pop() ?? this.#clusters.length) : getSlot(code)
     if (slot >= SLOT_COUNT || equalJson(this.#clusters[slot], cluster)) return
-    if (cluster === undefined) this.#blocks.forget(this.#clusters[slot]!.uid)
+    if (cluster === undefined)
+      for (const blocks of [this.#ownBlocks, this.#suspectedBlocks]) blocks.forget(this.#clusters[slot]!.uid)
     this.#clusters[slot] = cluster
     const controlPlaneId = this.#options.toControlPlaneId(stateId)
     if (cluster === undefined) {
@@ -161,21 +163,19 @@ export class Watchdog {
       this.#countBlock({ ...block, cpuMs: block.cpuMs - collectedMs })
   }
 
-  #countBlock({ cpuMs, culprit, suspect }: Block): void {
+  #countBlock(block: Block): void {
     const { log, worker } = this.#options
-    const blocks = culprit && this.#blocks.add(culprit.cluster.uid, cpuMs, performance.now())
-    const format = (cluster: WatchedCluster | undefined) => cluster && `${cluster.namespace}/${cluster.name}`
-    const fields = { milliseconds: Math.round(cpuMs), cluster: format(culprit?.cluster), suspect: format(suspect) }
-    log.warn('the event loop was blocked for over a second', fields)
-    if (culprit === undefined || blocks === undefined) return
-    const strike = {
-      time: new Date().toISOString(),
-      cause: 'Stall',
-      blocks,
-      ...(worker && { worker: worker.name }),
-    } as const
-    const findings = [giveStrike(culprit, crypto.randomUUID(), strike)]
-    log.error('a virtual cluster has blocked the event loop repeatedly', nameBlamed(findings))
+    const { cpuMs, cluster, work } = block
+    log.warn('the event loop was blocked for over a second', {
+      milliseconds: Math.round(cpuMs),
+      [work === undefined ? 'suspect' : 'cluster']: `${cluster.namespace}/${cluster.name}`,
+    })
+    const counter = work === undefined ? this.#suspectedBlocks : this.#ownBlocks
+    const blocks = counter.add(cluster.uid, cpuMs, performance.now())
+    if (blocks === undefined) return
+    const series = { time: new Date().toISOString(), blocks, ...(worker && { worker: worker.name }) }
+    const findings = [blameBlocks(block, crypto.randomUUID(), series)]
+    log.error('the event loop was blocked repeatedly', nameBlamed(findings))
     void this.#report(findings)
   }
 
