@@ -5,7 +5,7 @@ import { TrustBundleWatch } from '../resources/projected/bundle-watch.ts'
 import type { Tenant } from '../types.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { CertificateRequests } from '../resources/projected/certificate-requests.ts'
-import { type CertificateUse, certificateUses } from '../resources/projected/certificate-use.ts'
+import { type CertificateUse } from '../resources/projected/certificate-use.ts'
 import type { TokenUse } from '../resources/projected/token-use.ts'
 import type { TrustUse } from '../resources/projected/trust-use.ts'
 import { OutdatedPods } from '../resources/pod/outdated.ts'
@@ -67,12 +67,7 @@ export class Session extends CachedTenantView {
     this.bundles = new TrustBundleWatch(tenant.client, () =>
       this.events?.coalesce('trust', () => this.bundles.uses().forEach((use) => this.events?.trust(use))),
     )
-    this.certificates = new CertificateRequests(tenant.client, (namespace, name) =>
-      this.events?.coalesce(`certificates/${namespace}/${name}`, () => {
-        const pod = this.get('Pod', namespace, name)
-        for (const use of pod === undefined ? [] : certificateUses(pod)) this.events?.certificate(use)
-      }),
-    )
+    this.certificates = new CertificateRequests(tenant.client, (use) => this.events?.certificate(use))
   }
 
   /** True after `stop`. Work that is still in flight must not write any more. */

@@ -21,13 +21,15 @@ const getUseId = (use: CertificateUse): string => `${use.namespace}/${certificat
 
 export class CertificateRequests {
   readonly #client: Client
-  readonly #changed: (namespace: string, podName: string) => void
+  readonly #changed: (use: CertificateUse) => void
   /** Every use that a pod needs, with its pending request if it has one. */
   readonly #uses = new Map<string, PendingRequest | undefined>()
+  /** The same uses, by the uid of their pod and then by id. */
+  readonly #usesByPod = new Map<string, Map<string, CertificateUse>>()
   #watch: { readonly informer: Informer; readonly end: () => void } | undefined
 
-  /** @param changed called when a request of a pod changes */
-  constructor(client: Client, changed: (namespace: string, podName: string) => void) {
+  /** @param changed called for every use of a pod when one of that pod's requests changes */
+  constructor(client: Client, changed: (use: CertificateUse) => void) {
     this.#client = client
     this.#changed = changed
   }
@@ -45,6 +47,11 @@ export class CertificateRequests {
   want(use: CertificateUse, wanted: boolean): void {
     if (!wanted) this.#uses.delete(getUseId(use))
     else if (!this.wanted(use)) this.#uses.set(getUseId(use), undefined)
+    const own = this.#usesByPod.get(use.pod.uid) ?? new Map<string, CertificateUse>()
+    if (wanted) own.set(getUseId(use), use)
+    else own.delete(getUseId(use))
+    if (own.size > 0) this.#usesByPod.set(use.pod.uid, own)
+    else this.#usesByPod.delete(use.pod.uid)
     if (!this.any) this.stop()
   }
 
@@ -72,8 +79,8 @@ export class CertificateRequests {
     const end = new AbortController()
     const informer = this.#client.informer(resources.podcertificaterequests, { signal: end.signal })
     const off = informer.onEvent(({ object }) => {
-      const { podName = '' } = (object['spec'] ?? {}) as { podName?: string }
-      if (informer.synced) this.#changed(object.metadata.namespace!, podName)
+      const { podUID = '' } = (object['spec'] ?? {}) as { podUID?: string }
+      if (informer.synced) for (const use of this.#usesByPod.get(podUID)?.values() ?? []) this.#changed(use)
     })
     return {
       informer,
