@@ -377,5 +377,23 @@ for (const placement of ['namespaces', 'single'] as const) {
       const { items } = await tenant.client.list(resources.events, at)
       assert.ok(items.every((event) => event['involvedObject'].name !== 'inner'))
     })
+
+    test('a Gateway whose references are too costly for an event handler keeps its certificate across a restart of the sync', async () => {
+      await tenant.client.create(resources.secrets, { metadata: { name: 'wide' } }, at)
+      const tls = { certificateRefs: [{ name: 'wide' }] }
+      const listeners = Array.from({ length: 60 }, (_, i) => ({
+        name: `l${i}`,
+        port: 1000 + i,
+        protocol: 'HTTPS',
+        tls,
+      }))
+      await create('Gateway', 'wide', { gatewayClassName: 'shared', listeners })
+      const { uid } = (await waitForHostObject(resources.secrets, 'wide')).metadata
+      const { syncer } = await host.manager()
+      const [known] = syncer.known()
+      await syncer.add(known!)
+      await syncer.settled(known!.uid)
+      assert.equal((await find(resources.secrets, 'wide'))?.metadata.uid, uid)
+    })
   })
 }
