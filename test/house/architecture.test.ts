@@ -52,7 +52,7 @@ const SYNCER_LOOKUPS = new Set(
   ].map((name) => `syncer/${name}.ts`),
 )
 /** The modules of Node that the lowest layer may use. None of them does I/O. */
-const PURE = new Set(['node:crypto', 'node:buffer'])
+const PURE = new Set(['node:crypto', 'node:buffer', 'node:async_hooks'])
 
 const files = globSync('**/*.ts', { cwd: src }).filter((f) => !f.endsWith('.test.ts') && !f.endsWith('.suite.ts'))
 const imports = new Map(files.map((file) => [file, importsOf(readFileSync(join(src, file), 'utf8'))]))
