@@ -15,8 +15,14 @@ import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { openRange } from '../../src/cluster/storage/keyspace.ts'
 import { virtualControllers } from '../../src/controllers/controller-sets.ts'
 import { discover } from '../../src/controllers/discovery.ts'
-import { applyMinimumVersion, getDataVersion, resolveServer, validateMove } from '../../src/manager/api/kubernetes.ts'
-import { revertUnappliedEdits } from '../../src/manager/api/spec-in-force.ts'
+import {
+  applyMinimumVersion,
+  getDataVersion,
+  isDecisionPending,
+  resolveServer,
+  validateMove,
+} from '../../src/manager/api/kubernetes.ts'
+import { findUnrevertedProblem, revertUnappliedEdits } from '../../src/manager/api/spec-in-force.ts'
 import { buildPod, getOwnContainer, hasServer } from '../../src/manager/engines/launchers/pod/pod-objects.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { eventually } from '../support/eventually.ts'
@@ -47,6 +53,26 @@ test('the stored spec, status and annotations pass the CRD and keep their meanin
   const edited = await store('edited', {}, { weight: 5, storeLimit: '1Gi' }, { unappliedFields })
   const { spec } = revertUnappliedEdits(edited)
   assert.deepEqual([spec.weight, spec.storeLimit], [2, undefined])
+
+  const conditions = ['Ready', 'SpecValid'].map((type) => ({
+    type,
+    status: 'False',
+    reason: 'Invalid',
+    message: 'reworded',
+    lastTransitionTime: '2027-01-01T00:00:00Z',
+  }))
+  const rejection = {
+    conditions,
+    unappliedFields: [{ name: 'kubernetes' }],
+    invalidFields: ['kubernetes'],
+    awaitedVersion: 'v1.34',
+    lifecycle: { hasTerminatingPods: true },
+  }
+  const rejected = await store('rejected', { 'tenantry.dev/accept-version': 'v1.34' }, {}, rejection)
+  assert.deepEqual(
+    [isDecisionPending(rejected), findUnrevertedProblem(rejected), rejected.status.lifecycle.hasTerminatingPods],
+    [true, undefined, true],
+  )
 })
 
 test('a stored pod names its API server, and a stored PodTemplate the mirror and the user', () => {

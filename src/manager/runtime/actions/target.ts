@@ -20,7 +20,8 @@ import type { Running } from '../cluster-runtime.ts'
 import type { ReconcileContext, Reconciliation, ResolvedSettings } from '../context.ts'
 import { buildSpec, runControlPlane, stopForStart, type StartInputs } from './control-plane.ts'
 
-export type Placed = ActionResult &
+/** With `blocker`, no control plane runs yet. */
+type Placed = ActionResult &
   (
     | { readonly running: Running; readonly blocker?: undefined }
     | { readonly running: undefined; readonly blocker: Blocker }
