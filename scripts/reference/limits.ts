@@ -165,9 +165,9 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
     '413 Request Entity Too Large, after a write has taken effect; an error is shortened; a list or OpenAPI document that is already being sent is aborted, and the manager logs a warning',
   ],
   [
-    'Work of applying a schema, printer columns, all mutating or all validating policies, or LimitRanges to one object',
+    'Work of applying a schema, printer columns, all mutating or all validating policies, LimitRanges, ResourceQuotas or PodDisruptionBudgets to one object',
     `${number(MAX_WORK_STEPS)} steps, about half a second`,
-    '413 Request Entity Too Large',
+    '413 Request Entity Too Large; 403 for ResourceQuotas',
   ],
   [
     'Work of one reconciliation by a built-in controller, of scheduling one pod, or of one translation by the syncer',

@@ -219,3 +219,21 @@ test('the scheduler reports a pod past its budget, and schedules the next one', 
     async () => (await cluster.find(resources.pods, 'default', 'small'))!['spec'].nodeName,
   )
 })
+
+test('quota admission rejects a pod whose containers and the scopes of a quota exceed the budget', async () => {
+  await using cluster = await loopCluster([])
+  const hard = { pods: '10' }
+  const matchExpressions = times(5000, () => ({ scopeName: 'BestEffort', operator: 'Exists' }))
+  const spec = { hard, scopeSelector: { matchExpressions } }
+  const quota = await cluster.create(resources.resourcequotas, { metadata: { name: 'q' }, spec })
+  const status = { hard, used: { pods: '0' } }
+  await cluster.client.update(resources.resourcequotas, { ...quota, status }, { subresource: 'status' })
+  await cluster.create(resources.serviceaccounts, { metadata: { name: 'default' } })
+  const create = (count: number) =>
+    cluster.create(resources.pods, {
+      metadata: { name: `p${count}` },
+      spec: { containers: times(count, (i) => ({ name: `c${i}`, image: 'nginx' })) },
+    })
+  await assert.rejects(create(1000), { code: 403, message: /while matching the scopes of the quota/ })
+  await create(1)
+})

@@ -4,8 +4,9 @@
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { isMirroredFromHost } from '../cluster-quota/contract.ts'
-import { charge } from '../../machinery/quota/charge.ts'
-import { evaluatorFor } from '../../machinery/quota/usage.ts'
+import { charge, type Charge } from '../../machinery/quota/charge.ts'
+import { evaluatorFor, type Evaluator } from '../../machinery/quota/usage.ts'
+import { runWithBudget, WorkBudget, WorkBudgetError } from '../../machinery/work-budget.ts'
 import type { AdmissionPlugin, AdmissionRequest, SideWrite } from './contract.ts'
 import { admissionDenied } from './errors.ts'
 
@@ -26,7 +27,7 @@ export function resourceQuota(now: () => number): AdmissionPlugin {
       const { info } = request.resource
       const evaluator = evaluatorFor(info.group, info.resource)!
       if (!evaluator.charges(request.subresource, request.object, request.old)) return NOTHING
-      const result = charge(quotas, evaluator, request.object, request.old, now())
+      const result = chargeWithinBudget(quotas, evaluator, request, now())
       if ('rejected' in result) {
         // A status update reports what has already happened, so it is counted but never rejected.
         if (request.subresource === 'status') return NOTHING
@@ -34,6 +35,22 @@ export function resourceQuota(now: () => number): AdmissionPlugin {
       }
       return result.quotas.map((object) => ({ group: '', resource: 'resourcequotas', object }))
     },
+  }
+}
+
+/** Each quota and each of its scopes reads the whole object. */
+function chargeWithinBudget(
+  quotas: KubeObject[],
+  evaluator: Evaluator,
+  { object, old }: AdmissionRequest,
+  now: number,
+): Charge {
+  try {
+    const budget = new WorkBudget('applying the ResourceQuotas to the object')
+    return runWithBudget(budget, () => charge(quotas, evaluator, object, old, now))
+  } catch (error) {
+    if (error instanceof WorkBudgetError) return { rejected: error.message }
+    throw error
   }
 }
 

@@ -16,6 +16,7 @@ import type { Created, Subresource } from '../registry/subresource.ts'
 import { SUCCESS } from './binding.ts'
 import { isTrue, withCondition } from './conditions.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import { runWithBudget, WorkBudget } from '../../machinery/work-budget.ts'
 
 const CAUSE = 'DisruptionBudget'
 const ALLOWED = 'DisruptionAllowed'
@@ -79,17 +80,19 @@ async function attemptEviction(core: Core, call: Call, target: Target, options: 
   await markAndDelete(core, call, target, options)
 }
 
-/** @throws StatusError 500 if more than one budget matches */
+/** @throws StatusError 500 if more than one budget matches, 413 if their selectors are too long */
 function budgetOf(core: Core, target: Target, pod: KubeObject): KubeObject | undefined {
   const { entries } = core.range.list(`policy/poddisruptionbudgets/${target.namespace}/`)
-  const matching = entries.map(objectOf).filter((budget) => {
+  const selects = (budget: KubeObject): boolean => {
     try {
       return matchesLabels(labelSelectorOf(budget['spec']?.selector), pod.metadata.labels)
     } catch {
       // An invalid selector selects nothing.
       return false
     }
-  })
+  }
+  const work = new WorkBudget('applying the PodDisruptionBudgets to the pod')
+  const matching = runWithBudget(work, () => entries.values().map(objectOf).filter(selects).toArray())
   if (matching.length > 1) {
     const text = 'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.'
     throw withMessage(errors.internal(text), text)

@@ -6,6 +6,9 @@ import type { Quantity } from '../quantity.ts'
 import { addQuantities, compareQuantities, formatQuantity, signOf, subtractQuantities } from '../quantity.ts'
 import { scopesOf } from './scopes.ts'
 import { findNegativeNames, type Evaluator } from './usage.ts'
+import { chargeWork, type Cost } from '../work-budget.ts'
+
+const NAMES: Cost = { cause: 'comparing resource names', fix: 'use fewer quotas or fewer names in spec.hard' }
 
 export type Charge =
   /** The reason for the rejection, as a message. */
@@ -16,6 +19,7 @@ export type Charge =
 /** Whether the quota, by its status, limits something that the object has. */
 export function quotaAppliesTo(quota: KubeObject, evaluator: Evaluator, object: KubeObject): boolean {
   const limited = Object.keys((quota['status']?.hard ?? {}) as object)
+  chargeWork(10 * limited.length, NAMES)
   return (
     limited.some((name) => evaluator.covers(name)) && scopesOf(quota).every((scope) => evaluator.fits(scope, object))
   )
@@ -98,6 +102,7 @@ function chargeOne(quota: KubeObject, delta: Quantities): KubeObject | string | 
 function named(amounts: Readonly<Record<string, string>> | undefined, of: Quantities): Quantities {
   const found: Record<string, string> = {}
   if (amounts === undefined) return quantities(found)
+  chargeWork(of.size, NAMES)
   for (const name of of.keys()) if (Object.hasOwn(amounts, name)) put(found, name, amounts[name]!)
   return quantities(found)
 }
