@@ -4,11 +4,11 @@ import type { Random } from '../server/fuzz/random.ts'
 export const times = <T>(count: number, build: (n: number) => T): T[] =>
   Array.from({ length: Math.max(1, Math.floor(count)) }, (_, n) => build(n))
 
-const isObject = (value) => typeof value === 'object' && value !== null && !Array.isArray(value)
-const isText = (value) => typeof value === 'string'
+export const isObject = (value) => typeof value === 'object' && value !== null && !Array.isArray(value)
+export const isText = (value) => typeof value === 'string'
 const isList = (value) => Array.isArray(value) && value.length > 0
 const isMap = (value) => isObject(value) && Object.keys(value).length > 0
-const lengthOf = (value) => JSON.stringify(value).length + 1
+export const lengthOf = (value) => JSON.stringify(value).length + 1
 
 /** Returns a copy whose name, or else whose first field, is unique. */
 function vary(value, n) {
@@ -27,6 +27,10 @@ function widen(map, count, value) {
 const varyItems = ([item], bytes) => times(bytes / (lengthOf(item) + 4), (n) => (n === 0 ? item : vary(item, n)))
 const findLists = (map) => Object.keys(map).filter((key) => isList(map[key]))
 
+/** Integers, and strings such as `1Gi`, `50%` and `0-2`. */
+const isAmount = (value) => Number.isInteger(value) || (isText(value) && /^(\d+-)?\d+([A-Za-z]{0,2}|%)$/.test(value))
+const setAmount = (value, amount) => (isText(value) ? value.replace(/\d+(?=\D*$)/, amount) : amount)
+
 const OPERATORS = {
   // Lists of one object often stand for all their combinations.
   cross: [
@@ -44,6 +48,9 @@ const OPERATORS = {
   lengthen: [isText, (text, bytes) => text + 'a'.repeat(bytes)],
   escape: [isText, (text, bytes) => text + '<\x7f'.repeat(bytes / 2)],
   nest: [isList, (_, bytes) => JSON.parse(`${'{"a":'.repeat(400)}[${'0,'.repeat(bytes / 2)}0]${'}'.repeat(400)}`)],
+  // Some numbers are valid up to 100,000, and most others up to the largest int32.
+  raise: [isAmount, (value, bytes) => setAmount(value, Math.floor(0.8 * bytes))],
+  maximize: [isAmount, (value) => setAmount(value, 2 ** 31 - 1)],
   // The result is short only in an encoding with aliases.
   share: [
     (value) => (isList(value) || isMap(value)) && isText(Object.values(value)[0]),
@@ -54,21 +61,31 @@ const OPERATORS = {
   ],
 }
 
+/** By name: whether the operator applies to a value, and the function that grows the value to a length. */
+export type Operators = Record<string, [(value) => boolean, (value, bytes: number) => unknown]>
+
+export const NUMBER_OPERATORS = { raise: OPERATORS.raise, maximize: OPERATORS.maximize }
+
 export interface Growth {
   readonly path: readonly string[]
   readonly operator: string
 }
 
 /** Returns every operator at every place where it applies, outermost first. */
-export function listGrowths(value, path: readonly string[] = []): Growth[] {
-  const own = Object.entries(OPERATORS).flatMap(([operator, [applies]]) => (applies(value) ? [{ path, operator }] : []))
-  const keys = isList(value) ? ['0'] : isMap(value) ? Object.keys(value) : []
-  return [...own, ...keys.flatMap((key) => listGrowths(value[key], [...path, key]))]
+export function listGrowths(value, operators: Operators = OPERATORS, path: readonly string[] = []): Growth[] {
+  const own = Object.entries(operators).flatMap(([operator, [applies]]) => (applies(value) ? [{ path, operator }] : []))
+  const keys = isList(value) || isMap(value) ? Object.keys(value) : []
+  return [...own, ...keys.flatMap((key) => listGrowths(value[key], operators, [...path, key]))]
 }
 
-export function grow(value, { path: [key, ...path], operator }: Growth, bytes: number) {
-  if (key === undefined) return OPERATORS[operator][1](value, bytes)
-  const inner = grow(value[key], { path, operator }, bytes)
+export function grow(
+  value,
+  { path: [key, ...path], operator }: Growth,
+  bytes: number,
+  operators: Operators = OPERATORS,
+) {
+  if (key === undefined) return operators[operator][1](value, bytes)
+  const inner = grow(value[key], { path, operator }, bytes, operators)
   return Array.isArray(value) ? value.with(Number(key), inner) : { ...value, [key]: inner }
 }
 

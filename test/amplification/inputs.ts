@@ -15,14 +15,21 @@ export interface Scenario {
   readonly scale?: number
   /** The CPU time of a child process until its own memory limit ends it. */
   readonly jobCpuMs?: number
+  /** The CPU time for which the work that follows a step is observed. @default until the manager is idle */
+  readonly followCpuMs?: number
   buildParts(random: Random): Record<string, unknown>
   run(trial: Trial, parts): Promise<unknown>
 }
+
+export const ENGINES = ['packed', 'dedicated'] as const
+export type Engine = (typeof ENGINES)[number]
 
 export interface Input {
   readonly name: string
   readonly scenario: Scenario
   readonly round: number
+  /** The manager is measured for both, because it runs the syncer of every engine. */
+  readonly engine: Engine
   readonly encoding: 'json' | 'yaml' | 'protobuf'
   createRandom(): Random
   buildParts(): Record<string, unknown>
@@ -37,13 +44,13 @@ export const SCENARIOS: readonly Scenario[] = [
   ...SLOW_MANAGER_SCENARIOS,
   ...SERVER_SCENARIOS,
 ]
-const SMALL_BYTES = 120_000
+export const SMALL_BYTES = 120_000
 
 /** Most other growths make a part invalid, which ends a scenario early. These are drawn three times as often. */
 const MOSTLY_VALID = new Set(['cross', 'vary', 'repeat'])
 
 /** @param bytes the length to which each part grows */
-export function drawInput(scenario: Scenario, round: number, bytes = SMALL_BYTES): Input {
+export function drawInput(scenario: Scenario, round: number, bytes = SMALL_BYTES, engine: Engine = 'packed'): Input {
   const createRandom = () => new Random(hash(`${SEED} ${scenario.name} ${round}`))
   const random = createRandom()
   const parts = Object.entries(scenario.buildParts(random))
@@ -64,9 +71,10 @@ export function drawInput(scenario: Scenario, round: number, bytes = SMALL_BYTES
     one ? `${one.operator} ${[parts[i][0], ...one.path].join('.')}` : 'unchanged',
   )
   return {
-    name: `${scenario.name} #${round} (${places.join(', ')}; ${bytes} bytes, ${encoding})`,
+    name: `${scenario.name} #${round} (${places.join(', ')}; ${bytes} bytes, ${encoding}, ${engine})`,
     scenario,
     round,
+    engine,
     encoding,
     createRandom,
     buildParts: () =>

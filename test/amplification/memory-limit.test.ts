@@ -9,8 +9,9 @@ import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { skipWithoutCgroups } from '../support/memory-cgroup.ts'
+import { KIND_SCENARIOS } from './api-scenarios.ts'
 import { times } from './growth.ts'
-import { drawInput, SCENARIOS, SEED } from './inputs.ts'
+import { drawInput, SCENARIOS, SEED, SMALL_BYTES } from './inputs.ts'
 import { formatResult, hasFailed, runInCgroup, search, type Result } from './search.ts'
 
 const ROUNDS = Number(process.env['TENANTRY_AMPLIFICATION_ROUNDS'] ?? 1)
@@ -24,6 +25,9 @@ const findPeak = ({ steps }: Result): number => Math.max(...steps.map(({ bytes }
 
 test(`no step of any scenario exceeds its allowance (TENANTRY_SEED=${SEED})`, async () => {
   const inputs = times(ROUNDS, (round) => SCENARIOS.map((scenario) => drawInput(scenario, round))).flat()
+  // Of these scenarios only the kinds reach the syncer, which a dedicated cluster leaves in the manager.
+  for (let round = 1; round < ROUNDS; round++)
+    inputs.push(...KIND_SCENARIOS.map((scenario) => drawInput(scenario, round, SMALL_BYTES, 'dedicated')))
   for await (const result of search(inputs.filter(({ name }) => SELECTED.test(name)))) {
     console.log(formatResult(result))
     results.push(result)
@@ -41,7 +45,10 @@ test(
     const others = ['spec.', 'backup'].flatMap((start) => ranked.find(({ name }) => name.startsWith(start)) ?? [])
     const failures = []
     for (const small of new Set([...ranked.slice(0, CLOSEST), ...others]))
-      for (const input of [small, ...LARGE_BYTES.map((bytes) => drawInput(small.scenario, small.round, bytes))]) {
+      for (const input of [
+        small,
+        ...LARGE_BYTES.map((bytes) => drawInput(small.scenario, small.round, bytes, small.engine)),
+      ]) {
         const result = await runInCgroup(input)
         console.log(formatResult(result))
         if (hasFailed(result)) failures.push(formatResult(result))

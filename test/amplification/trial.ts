@@ -10,7 +10,7 @@ import { at } from '../support/managers.ts'
 import type { Send, Session } from '../support/session.ts'
 import { writeWithAliases } from './growth.ts'
 import type { Input } from './inputs.ts'
-import { MIB, type Cost, type Subject } from './subject.ts'
+import { MEASURES, MIB, type Cost, type Subject } from './subject.ts'
 
 /** Returns the allowance of a step from the bytes of its request and the bytes that the input has stored. */
 export type Allowance = (requestBytes: number, storedBytes: number) => Cost
@@ -19,14 +19,20 @@ export interface Step extends Cost {
   readonly name: string
   readonly outcome: string
   /** The used shares of the allowance; above 1 the step fails. */
-  readonly memoryShare: number
-  readonly cpuShare: number
+  readonly shares: Cost
 }
+
+export const findShare = ({ shares }: Step): number => Math.max(...MEASURES.map((measure) => shares[measure]))
+
+/** The outcome of a step with several requests, if all succeed. */
+export const ACCEPTED = 'accepted'
 
 const PROTOBUF = 'application/vnd.kubernetes.protobuf'
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io'
 /** An object that is larger than a request body does not raise the allowance further. */
 const MAX_CREDITED_BYTES = 3 * MIB
+/** Without a quota, a raised number of replicas would be a request for that much work. */
+export const POD_QUOTA = 10
 
 class ExceededError extends Error {}
 
@@ -83,7 +89,7 @@ export class Trial {
   async step(name: string, requestBytes: number, act, streamedBytes = 0): Promise<void> {
     this.fetchedBytes = 0
     const allow = (): Cost => ({
-      bytes: this.#allow(requestBytes, this.#storedBytes).bytes,
+      ...this.#allow(requestBytes, this.#storedBytes),
       cpuMs:
         this.#allow(requestBytes + streamedBytes + this.fetchedBytes, this.#storedBytes).cpuMs +
         (this.input.scenario.jobCpuMs ?? 0),
@@ -94,23 +100,25 @@ export class Trial {
       () => ({
         bytes: 3 * allow().bytes,
         cpuMs: 1.5 * allow().cpuMs,
+        blockMs: 1.5 * allow().blockMs,
       }),
+      this.input.scenario.followCpuMs,
     )
     const allowed = allow()
     const step = {
       name,
       outcome,
       ...cost,
-      memoryShare: cost.bytes / allowed.bytes,
-      cpuShare: cost.cpuMs / allowed.cpuMs,
+      shares: Object.fromEntries(MEASURES.map((measure) => [measure, cost[measure] / allowed[measure]])),
     }
     this.steps.push(step)
-    if (!this.subject.isAlive || Math.max(step.memoryShare, step.cpuShare) > 1) throw new ExceededError()
+    if (!this.subject.isAlive || findShare(step) > 1) throw new ExceededError()
   }
 
-  async connect(spec: object = {}): Promise<Session> {
+  async connect(spec: { nodes?: string } = {}, pods = POD_QUOTA): Promise<Session> {
     if (this.#session !== undefined) return this.#session
-    await this.subject.host.create(this.name, { spec })
+    const quota = spec.nodes !== 'own' && { isolation: { quota: { pods } } }
+    await this.subject.host.create(this.name, { spec: { engine: this.input.engine, ...quota, ...spec } })
     return this.open()
   }
 
@@ -128,18 +136,11 @@ export class Trial {
       `${method} ${path.slice(0, 100)} ${type ?? headers?.accept ?? ''}`,
       path.length + body.length,
       async () => {
-        const { status, size, text } = await session
-          .send(path, request)
-          .catch((error) => ({ status: 0, size: 0, text: error.message }))
-        assert.doesNotMatch(
-          text.slice(0, 500),
-          /unexpected failure/,
-          `${method} ${path.slice(0, 100)} failed with an internal error`,
-        )
-        isOk = status >= 200 && status < 300
+        const { size, outcome, ...response } = await submit(session, path, request)
+        isOk = response.isOk
         const credited = isOk && body.length > 0 ? Math.min(size, MAX_CREDITED_BYTES) : 0
         this.#storedBytes = method === 'POST' ? this.#storedBytes + credited : Math.max(this.#storedBytes, credited)
-        return `${status} ${text.replace(/^.*?"message":/, '').slice(0, 160)}`
+        return outcome
       },
     )
     return isOk
@@ -170,6 +171,33 @@ export class Trial {
       await session.must(findCollection(object), { method: 'POST', body })
       this.#storedBytes += body.length
     }
+  }
+
+  /** Creates objects in one step, until the server rejects one. An object's `status` is written to its subresource. */
+  async createAll(objects): Promise<void> {
+    const session = await this.connect()
+    const bodies = objects.map((object) => JSON.stringify(object))
+    await this.step(`create ${objects.length} ${objects[0].kind}`, bodies[0].length, async () => {
+      for (const [n, object] of objects.entries()) {
+        const path = findCollection(object)
+        let response = await submit(session, path, { method: 'POST', body: bodies[n] })
+        if (response.isOk && object.status !== undefined)
+          response = await submit(
+            session,
+            `${path}/${object.metadata.name}/status`,
+            toMergePatch({ status: object.status }),
+          )
+        if (!response.isOk) return response.outcome
+        this.#storedBytes += Math.min(response.size, MAX_CREDITED_BYTES)
+      }
+      return ACCEPTED
+    })
+  }
+
+  /** Gives an object another label, which makes controllers and the syncer compare it with their earlier results. */
+  relabel(object): Promise<boolean> {
+    const patch = toMergePatch({ metadata: { labels: { changed: 'yes' } } })
+    return this.send(`${findCollection(object)}/${object.metadata.name}`, patch)
   }
 
   /** Reads an object and its collection in every computed form. */
@@ -204,6 +232,29 @@ export class Trial {
     }
     await patch('json-patch+json', JSON.stringify([{ op: 'add', path: '/metadata/labels', value: { changed: 'yes' } }]))
     await this.send(own, { method: 'DELETE' })
+  }
+}
+
+const toMergePatch = (patch): Send => ({
+  method: 'PATCH',
+  type: 'application/merge-patch+json',
+  body: JSON.stringify(patch),
+})
+
+/** @throws AssertionError if the server fails with an internal error */
+async function submit(session: Session, path: string, request: Send) {
+  const { status, size, text } = await session
+    .send(path, request)
+    .catch((error) => ({ status: 0, size: 0, text: error.message }))
+  assert.doesNotMatch(
+    text.slice(0, 500),
+    /unexpected failure/,
+    `${request.method ?? 'GET'} ${path.slice(0, 100)} failed with an internal error`,
+  )
+  return {
+    isOk: status >= 200 && status < 300,
+    size,
+    outcome: `${status} ${text.replace(/^.*?"message":/, '').slice(0, 160)}`,
   }
 }
 
