@@ -10,6 +10,8 @@ import { Registry } from '../../src/apiserver/metrics/registry.ts'
 import { RequestMetrics } from '../../src/apiserver/metrics/requests.ts'
 import { waitMetrics } from '../../src/apiserver/metrics/waits.ts'
 import { WatchMetrics } from '../../src/apiserver/metrics/watches.ts'
+import { systemClock } from '../../src/client/clock.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { registerProcessMetrics } from '../../src/cluster/runtime/process-metrics.ts'
 import { registerQueueMetrics } from '../../src/cluster/runtime/queue-metrics.ts'
 import { registerEtcdFailures } from '../../src/cluster/upstream/etcd/metrics.ts'
@@ -28,6 +30,7 @@ import {
 } from '../../src/manager/metrics.ts'
 import { registerThreadMetric } from '../../src/apiserver/large/thread.ts'
 import { registerJobMetrics } from '../../src/cluster/jobs/limits.ts'
+import { RelayPool } from '../../src/manager/ports/splicing/relay-pool.ts'
 import { registerQuarantineMetrics } from '../../src/manager/quarantine/metrics.ts'
 import { registerReplicaMetrics, registerShardLabelMetric } from '../../src/manager/replicas/metrics.ts'
 import { WorkerMetrics } from '../../src/manager/supervisor/worker-metrics.ts'
@@ -73,6 +76,7 @@ export function ofProcess(): readonly Metric[] {
     listWorkers: () => [],
     countUnplaced: () => 0,
   })
+  void new RelayPool({ metrics: registry, clock: systemClock, log: silentLog, reserveMemory: () => undefined })
   registerJobMetrics(registry)
   registerThreadMetric(registry)
   registerTrafficMetrics(registry)

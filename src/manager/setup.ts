@@ -32,6 +32,7 @@ import { Manager } from './manager.ts'
 import type { ManagerOptions } from './worker/options.ts'
 import { createBudget } from './memory/setup.ts'
 import { Unloader } from './memory/unloader.ts'
+import { RelayPool } from './ports/splicing/relay-pool.ts'
 import { createServiceResolver } from './pod-proxy/service-resolver.ts'
 import {
   budgetMetrics,
@@ -112,6 +113,8 @@ export interface ManagerSetup
   readonly backupDir?: string | undefined
   /** Whether the manager has its process to itself, and may end it when a virtual cluster stalls it. @default false */
   readonly ownsProcess?: boolean
+  /** Whether relay processes copy the connections to pods and to other replicas. @default `ownsProcess` */
+  readonly usesRelays?: boolean
   /** Whether idle dedicated control planes keep running, for callers that hold their clients. @default false */
   readonly keepsDedicated?: boolean
   /** The namespace of the installation, in which dedicated control planes get pods. @default they are child processes */
@@ -169,6 +172,7 @@ export function createManager(setup: ManagerSetup): Manager {
     programs = { directory: join(dataDir, 'kubernetes') },
     onLost,
     ownsProcess = false,
+    usesRelays = ownsProcess,
     keepsDedicated = false,
     storeLimitBytes,
     memoryLimitBytes,
@@ -228,7 +232,17 @@ export function createManager(setup: ManagerSetup): Manager {
     budget,
     serviceRange,
   })
+  const relays = usesRelays
+    ? new RelayPool({
+        clock: runtime.clock,
+        log,
+        metrics: runtime.registry,
+        managerPid: supervisor && process.ppid,
+        reserveMemory: (isShared) => budget.reserveRelay(isShared),
+      })
+    : undefined
   const engineOptions: EngineOptions = {
+    splicer: relays,
     runtime,
     budget,
     states,
@@ -281,6 +295,7 @@ export function createManager(setup: ManagerSetup): Manager {
     ...(rules !== undefined && { rules }),
     ...(isolation !== undefined && { isolation }),
     engines,
+    relays,
     storage: states,
     store: runtime.store,
     isReplica,
@@ -288,7 +303,8 @@ export function createManager(setup: ManagerSetup): Manager {
       if (typeof store === 'object' && 'supervisor' in store) return store.supervisor.attach(callbacks)
       const { store: data, registry: metrics, clock } = runtime
       const hasEmbeddedHost = embedded !== undefined
-      return createHostMember({ ...setup, store, data, metrics, clock, egress, advertised, hasEmbeddedHost }, callbacks)
+      const parts = { store, data, metrics, clock, egress, advertised, hasEmbeddedHost, splicer: relays }
+      return createHostMember({ ...setup, ...parts }, callbacks)
     },
     incoming: join(dataDir, INCOMING_DIRECTORY),
     ...(pod !== undefined && { pod }),

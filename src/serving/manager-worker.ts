@@ -17,9 +17,9 @@ import {
   type WorkerCalls,
   type WorkerStart,
 } from '../manager/link/protocol.ts'
-import { receiveSocket } from '../manager/link/sockets.ts'
 import { WorkerCoordinator } from '../manager/link/worker-coordinator.ts'
 import { computeGrantBytes } from '../manager/memory/shares.ts'
+import { receiveSocket } from '../manager/ports/sockets.ts'
 import { createManager } from '../manager/setup.ts'
 import { exitCodes } from '../operations/errors.ts'
 import { durableStore } from '../store/durable.ts'

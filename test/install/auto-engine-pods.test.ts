@@ -5,6 +5,8 @@ import { keepBusy } from '../support/busy-tenant.ts'
 import { ControlPlanePods, tenants } from '../support/control-plane-pods.ts'
 import { eventually } from '../support/eventually.ts'
 import { fastForward, injectClock } from '../support/process-clock.ts'
+import { findChildByTitle } from '../support/process-title.ts'
+import { listWorkers } from '../support/workers.ts'
 
 test('a busy cluster is served packed until its pod can start, and again when no pod can replace it', async () => {
   await using site = new ControlPlanePods()
@@ -28,6 +30,9 @@ test('a busy cluster is served packed until its pod can start, and again when no
   })
   const pod = await site.waitForPod('red')
   assert.match(await site.run(`status red -n ${tenants.namespace}`), /Engine: +auto\/dedicated/)
+  await tenant.raw('GET', '/api/v1/namespaces')
+  const parents = [manager.pid!, ...listWorkers(manager.pid!).values()]
+  assert.ok(parents.some((pid) => findChildByTitle(`tenantry relay ${tenants.namespace}/red`, pid)))
 
   await site.patch('red', unschedulable)
   await waitFor('ControlPlanePod', 'Blocked')

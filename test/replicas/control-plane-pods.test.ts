@@ -5,6 +5,7 @@ import { resources } from '../../src/client/resources.ts'
 import { ControlPlanePods, NoteWriter, tenants } from '../support/control-plane-pods.ts'
 import { eventually } from '../support/eventually.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
+import { findChildByTitle } from '../support/process-title.ts'
 import { end } from '../support/tenantry.ts'
 
 test(
@@ -33,6 +34,9 @@ test(
     const second = await site.startManager(2, flags)
     // One of the two replicas forwards.
     for (const number of [1, 2]) await notes.check(await site.connect('red', number))
+    // The process that owns the ports copies no bytes of a client.
+    const forwarding = (await site.get('red')).status!.replica === '10.0.250.1' ? second : first
+    assert.notEqual(findChildByTitle('tenantry relay', forwarding.pid), undefined)
     const revoked = await site.connect('red', 2)
     await site.run(`rotate-credentials red -n ${tenants.namespace} --timeout 600`)
     await assert.rejects(revoked.list(resources.namespaces), { code: 401 })

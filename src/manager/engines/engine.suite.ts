@@ -22,6 +22,7 @@ import { openStore } from '../../cluster/storage/store.ts'
 import { defaultRules } from '../../syncer/policy/host-rules.ts'
 import type { EngineName } from '../api/auto-engine.ts'
 import { toStateId } from '../api/ids.ts'
+import { RelayPool } from '../ports/splicing/relay-pool.ts'
 import { createBudget } from '../memory/setup.ts'
 import { getKeyspaceId } from '../state/keyspaces.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from './engine.ts'
@@ -100,7 +101,10 @@ export function testEngine(
     await using cleanup = new AsyncDisposableStack()
     const options = await createEngineOptions(cleanup)
     const { budget, states } = options
-    const { engine, spec, crash } = await create(options, cleanup)
+    const { clock, log, registry: metrics } = options.runtime
+    const splicer = new RelayPool({ clock, log, metrics, reserveMemory: (isShared) => budget.reserveRelay(isShared) })
+    cleanup.defer(() => splicer.close())
+    const { engine, spec, crash } = await create({ ...options, splicer }, cleanup)
     cleanup.defer(() => engine.close())
     let plane: ControlPlane
     let accept = (socket) => plane.connections.accept(socket)

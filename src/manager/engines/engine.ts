@@ -77,6 +77,8 @@ export interface ControlPlaneSpec {
 export interface StartSpec extends ControlPlaneSpec {
   /** Whether the cluster could run packed, so that its process must stay within the memory budget. @default false */
   readonly isOptional?: boolean
+  /** Whether `engine: auto` has moved the cluster for its load, so that it gets a relay of its own. @default false */
+  readonly isBusy?: boolean
   readonly proxy: ApiProxy
 }
 

@@ -6,6 +6,7 @@ import type { ServiceHost } from '../../apiserver/registry/services/host.ts'
 import type { Runtime } from '../../cluster/runtime/runtime.ts'
 import type { StateId } from '../api/ids.ts'
 import type { MemoryBudget } from '../memory/budget.ts'
+import type { Splicer } from '../ports/splicing/splicer.ts'
 import type { StoredStates } from './stored-states.ts'
 
 /** The settings of the manager that apply to every control plane. They must be JSON. */
@@ -38,5 +39,7 @@ export interface EngineOptions {
   readonly settings: SharedSettings
   /** Directory of the audit logs of clusters that have an audit policy. */
   readonly auditDir: string
+  /** Copies the connections to dedicated control planes. @default this process copies them */
+  readonly splicer?: Splicer | undefined
   getHostAccess(stateId: StateId): HostAccess
 }

@@ -26,6 +26,18 @@ function createBudget() {
   return { budget, state, timers, review }
 }
 
+test('MemoryBudget counts relays, and keeps only the shared one when tenants fill the budget', () => {
+  const { budget } = createBudget()
+  const before = budget.usableBytes
+  const release = budget.reserveRelay(false)!
+  assert.deepEqual([before - budget.usableBytes, budget.ownTotals.relays], [32 * MIB, 1])
+  release()
+  assert.equal(budget.usableBytes, before)
+  budget.admit(cluster('full'), 'packed', usage(budget.budgetBytes))
+  assert.equal(budget.reserveRelay(false), undefined)
+  assert.notEqual(budget.reserveRelay(true), undefined)
+})
+
 test('MemoryBudget counts kube-apiserver and its controller manager until their cluster is released', () => {
   const { budget, review } = createBudget()
   const before = budget.usableBytes

@@ -23,7 +23,9 @@ import {
   computeWorkingBytes,
   computeWritableBytes,
   hasRoomForProcess,
+  hasRoomForWorker,
   NO_TOTALS,
+  RELAY_BYTES,
   type OtherWorkers,
   type Totals,
   type WorkerTotals,
@@ -88,6 +90,7 @@ export class MemoryBudget implements Totals {
   processes = 0
   /** The dedicated control planes with kube-apiserver. */
   upstreams = 0
+  relays = 0
   #others: OtherWorkers = { ...NO_TOTALS, workers: 0 }
 
   constructor(options: BudgetOptions) {
@@ -99,8 +102,8 @@ export class MemoryBudget implements Totals {
   }
 
   get usableBytes(): number {
-    const { processes, upstreams } = this
-    return computeWorkersUsableBytes(this.memoryLimitBytes, { processes, upstreams, workers: this.#others.workers })
+    const { processes, upstreams, relays, memoryLimitBytes } = this
+    return computeWorkersUsableBytes(memoryLimitBytes, { processes, upstreams, relays, workers: this.#others.workers })
   }
 
   get budgetBytes(): number {
@@ -218,6 +221,24 @@ export class MemoryBudget implements Totals {
     this.admit(cluster, 'packed', usage)
   }
 
+  /**
+   * Counts a relay process. Returns the function that ends that, or undefined if there is no room. The relay of a single cluster
+   * has room only while all tenants can still write.
+   */
+  reserveRelay(isShared: boolean): (() => void) | undefined {
+    const usableBytes = this.usableBytes - RELAY_BYTES
+    const hasRoom = isShared
+      ? hasRoomForProcess(usableBytes, this.totalBytes)
+      : !this.isShort && hasRoomForWorker(this.memoryLimitBytes, usableBytes, this.totalBytes)
+    if (!hasRoom) return undefined
+    const count = (change: number): void => {
+      this.relays += change
+      this.noteChange()
+    }
+    count(1)
+    return () => count(-1)
+  }
+
   /** Applies a changed `spec.storeLimit`. */
   setLimit(cluster: Applicant): void {
     const account = this.#accounts.get(cluster.stateId)
@@ -268,6 +289,7 @@ export class MemoryBudget implements Totals {
     return computeWorkersUsableBytes(this.memoryLimitBytes, {
       processes: this.processes + Number(engine !== 'packed' && before === 'packed'),
       upstreams: this.upstreams + Number(engine === 'upstream' && before !== 'upstream'),
+      relays: this.relays,
       workers: this.#others.workers,
     })
   }

@@ -23,6 +23,8 @@ export const UPSTREAM_BYTES = 448 * MIB
 const SUPERVISOR_BYTES = 80 * MIB
 /** What each worker after the first needs without any tenant. The processes share the program's pages. */
 export const WORKER_BYTES = 128 * MIB
+/** The private memory of a relay process under load. */
+export const RELAY_BYTES = 32 * MIB
 /** The resident memory of a worker that its measured heap and buffers do not include. */
 const WORKER_NATIVE_BYTES = 96 * MIB
 /** Any virtual cluster may hold this much. A new one holds less. */
@@ -42,6 +44,8 @@ export function computeUsableBytes(limitBytes: number, processes: number, upstre
 export interface WorkerTotals extends Omit<Totals, 'usableBytes'> {
   /** The dedicated control planes with kube-apiserver. */
   readonly upstreams: number
+  /** The relay processes. */
+  readonly relays: number
 }
 
 export interface OtherWorkers extends WorkerTotals {
@@ -49,7 +53,7 @@ export interface OtherWorkers extends WorkerTotals {
   readonly workers: number
 }
 
-export const NO_TOTALS: WorkerTotals = { totalBytes: 0, dedicatedBytes: 0, processes: 0, upstreams: 0 }
+export const NO_TOTALS: WorkerTotals = { totalBytes: 0, dedicatedBytes: 0, processes: 0, upstreams: 0, relays: 0 }
 
 export function addTotals(a: WorkerTotals, b: WorkerTotals, sign: 1 | -1 = 1): WorkerTotals {
   return {
@@ -57,16 +61,17 @@ export function addTotals(a: WorkerTotals, b: WorkerTotals, sign: 1 | -1 = 1): W
     dedicatedBytes: a.dedicatedBytes + sign * b.dedicatedBytes,
     processes: a.processes + sign * b.processes,
     upstreams: a.upstreams + sign * b.upstreams,
+    relays: a.relays + sign * b.relays,
   }
 }
 
-/** Like `computeUsableBytes`, for a manager that may have workers. */
+/** Like `computeUsableBytes`, for a manager that may have workers and relays. */
 export function computeWorkersUsableBytes(
   limitBytes: number,
-  { processes, upstreams, workers }: Pick<OtherWorkers, 'processes' | 'upstreams' | 'workers'>,
+  { processes, upstreams, relays, workers }: Omit<OtherWorkers, 'totalBytes' | 'dedicatedBytes'>,
 ): number {
   const overheadBytes = workers === 0 ? 0 : SUPERVISOR_BYTES + (workers - 1) * WORKER_BYTES
-  return computeUsableBytes(limitBytes, processes, upstreams) - overheadBytes
+  return computeUsableBytes(limitBytes, processes, upstreams) - overheadBytes - relays * RELAY_BYTES
 }
 
 /** Whether tenants keep a quarter of the limit, and can still write, after another worker has reduced the usable memory. */

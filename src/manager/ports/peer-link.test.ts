@@ -5,7 +5,8 @@ import { connect, createServer, type Socket } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
-import { callPeer, PeerServer, spliceToPeer, type PeerRequest } from './peer-link.ts'
+import { callPeer, PeerServer, type PeerRequest } from './peer-link.ts'
+import { spliceToPeer } from './splicing/splice.ts'
 
 test('PeerServer handles only requests that are signed with its key', async (t) => {
   const received: PeerRequest[] = []
@@ -35,7 +36,7 @@ async function forward(t: TestContext, yieldIfDue?: () => Promise<void>): Promis
   spliceToPeer(
     accepted.on('error', () => undefined),
     upstream,
-    yieldIfDue,
+    { yieldIfDue },
   )
   return [client, await pod.promise]
 }

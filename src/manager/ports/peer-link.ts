@@ -10,6 +10,7 @@ import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { parseJson } from '../../machinery/codec/json.ts'
+import { createWithReusedBuffer } from './splicing/splice.ts'
 
 export interface PeerAddress {
   readonly host: string
@@ -29,11 +30,8 @@ export type PeerHandler = (request: PeerRequest, socket: Socket, accept: () => v
 
 const MAX_LINE_BYTES = 2048
 const HANDSHAKE_TIMEOUT_MS = 5000
-const CLOSE_GRACE_PERIOD_MS = 5000
 /** Tenants' pods can reach the port. At the limit, a new connection closes the oldest unauthenticated one. */
 const MAX_HANDSHAKES = 1024
-/** A connection keeps the small read buffer until one read fills it, so most watches never get the large one. */
-const READ_BUFFER_BYTES = { small: 4 << 10, large: 64 << 10 } as const
 export const TCP_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const
 
 const sign = (key: string, nonce: string, text: string): string =>
@@ -105,15 +103,15 @@ export interface PeerTimeouts {
 }
 
 /**
- * Resolves with the paused connection if the peer has accepted the request, and with undefined in every other case. Only
- * {@link spliceToPeer} may read from the connection.
+ * Resolves with the paused connection if the peer has accepted the request, and with undefined in every other case. Only a
+ * `Splicer` may read from the connection.
  */
 export async function callPeer(
   { host, port, key }: PeerAddress,
   request: PeerRequest,
   { connectMs, responseMs }: PeerTimeouts,
 ): Promise<Socket | undefined> {
-  const socket = connectWithReusedBuffer(host, port)
+  const socket = createWithReusedBuffer((onread) => connect({ host, port, ...TCP_OPTIONS, onread }))
   try {
     const nonce = await readLine(socket, connectMs)
     const text = JSON.stringify(request)
@@ -124,50 +122,6 @@ export async function callPeer(
   }
   socket.destroy()
   return undefined
-}
-
-/**
- * Each read overwrites the previous chunk. With a new buffer for each chunk, the responses of one busy cluster cause several
- * full garbage collections per second, which stall all packed clusters.
- */
-function connectWithReusedBuffer(host: string, port: number): Socket {
-  let buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES.small)
-  const callback = (bytes: number): boolean => {
-    socket.emit('data', buffer.subarray(0, bytes))
-    if (bytes === buffer.length && bytes < READ_BUFFER_BYTES.large)
-      buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES.large)
-    return true
-  }
-  const socket = connect({ host, port, ...TCP_OPTIONS, onread: { buffer: () => buffer, callback } })
-  return socket.on('error', () => undefined)
-}
-
-/**
- * Copies bytes both ways. When one side closes, the other closes after it has sent what it received.
- * @param peer a connection of {@link callPeer}
- * @param yieldIfDue is called for each chunk of the peer, and returns a promise if the next one must wait for a time slice
- */
-export function spliceToPeer(client: Socket, peer: Socket, yieldIfDue?: () => Promise<void> | undefined): void {
-  if (client.destroyed) peer.destroy()
-  if (peer.destroyed) client.destroy()
-  client.once('close', () => peer.destroySoon()).pipe(peer)
-  // An HTTP/2 client writes while it reads. A closed socket would answer with a reset, which discards the unsent bytes.
-  peer.once('end', () => client.end()).once('close', () => destroyAfterGracePeriod(client.end().resume()))
-  peer.on('data', (chunk: Buffer) => {
-    const slice = yieldIfDue?.()
-    const written = new Promise((resolve) => client.write(chunk, resolve))
-    if (slice === undefined && client.writableLength === 0) return
-    peer.pause()
-    void Promise.all([slice, written]).then(() => peer.resume())
-  })
-  peer.resume()
-}
-
-/** Bounds the time in which a client can read the bytes that are on their way to it. */
-export function destroyAfterGracePeriod(client: Socket): void {
-  if (client.destroyed) return
-  const timer = setTimeout(() => client.destroy(), CLOSE_GRACE_PERIOD_MS)
-  client.once('close', () => clearTimeout(timer))
 }
 
 /** Reads a line after which the other side waits, so no further bytes are consumed. Leaves the socket paused. */

@@ -10,7 +10,8 @@ import { forEachInBatches } from '../../client/batches.ts'
 import { TimeBudget } from '../../store/time-budget.ts'
 import type { ProxiedConnections } from '../../cluster/contract.ts'
 import type { Log } from '../../controllers/contract.ts'
-import { callPeer, spliceToPeer, TCP_OPTIONS, type PeerAddress } from './peer-link.ts'
+import { callPeer, TCP_OPTIONS, type PeerAddress, type PeerRequest } from './peer-link.ts'
+import { inProcessSplicer, type Splicer } from './splicing/splicer.ts'
 
 /** A control plane, or the endpoint of a sleeping one. */
 export interface RouteTarget {
@@ -55,6 +56,8 @@ export interface RouterOptions {
   readonly log: Log
   /** Whether other replicas may take a cluster over. */
   readonly isShared: boolean
+  /** Copies the connections to other replicas. @default this process copies them */
+  readonly splicer?: Splicer | undefined
   /** @param cluster `namespace/name` */
   route(cluster: string): Route
   /** Reads the holders again. Never rejects. */
@@ -282,16 +285,21 @@ export class Router {
         continue
       }
       if (route.to === 'worker' && (await this.#passToWorker(route.worker, socket, cluster))) return
-      if (route.to === 'peer') {
-        this.#forwarded.set(socket, undefined)
-        const upstream = await callPeer(route.peer, request, PEER_TIMEOUTS)
-        if (upstream === undefined || socket.destroyed) this.#forwarded.delete(socket)
-        else this.#forwarded.set(socket, route.peer)
-        if (upstream !== undefined) return spliceToPeer(socket, upstream)
-      }
+      if (route.to === 'peer' && (await this.#forwardToPeer(route.peer, socket, request))) return
       await this.#waitForChange()
     }
     socket.destroy()
+  }
+
+  #forwardToPeer(peer: PeerAddress, socket: Socket, request: PeerRequest & ForwardedConnection): Promise<boolean> {
+    const { splicer = inProcessSplicer } = this.#options
+    this.#forwarded.set(socket, undefined)
+    return splicer.forward(socket, { id: `replica ${request.cluster}` }, async () => {
+      const upstream = await callPeer(peer, request, PEER_TIMEOUTS)
+      if (upstream === undefined || socket.destroyed) this.#forwarded.delete(socket)
+      else this.#forwarded.set(socket, peer)
+      return upstream
+    })
   }
 
   async #passToWorker(

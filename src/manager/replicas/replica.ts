@@ -18,6 +18,7 @@ import { callPeer, PeerServer, type PeerRequest } from '../ports/peer-link.ts'
 import { ApiPorts } from '../ports/api-ports.ts'
 import type { CoordinatorCallbacks, PodCoordinator, Rights } from './coordinator.ts'
 import type { Route, Router } from '../ports/router.ts'
+import type { Splicer } from '../ports/splicing/splicer.ts'
 import { getShard, planMoves, type Move } from './shards.ts'
 import { SharedRegistry } from './shared-registry.ts'
 
@@ -46,6 +47,8 @@ export interface ReplicaOptions extends CoordinatorCallbacks {
   readonly leaseSeconds?: number | undefined
   readonly clock: Clock
   readonly log: Log
+  /** See RouterOptions. */
+  readonly splicer?: Splicer | undefined
   /** Called when a replica has left or was evicted. */
   readonly onPeerGone?: (() => void) | undefined
 }
@@ -98,6 +101,7 @@ export class Replica implements PodCoordinator {
       id,
       log,
       isShared: true,
+      splicer: options.splicer,
       registry: this.registry,
       announce: () => this.#announcement.run(),
       address,

@@ -11,6 +11,7 @@ import { checkSettings, type SettingsCheck } from '../controller/weaker-settings
 import { preparePolicy, reconcilePolicy } from '../escalation/host.ts'
 import { registerWeakeningMetric } from '../metrics.ts'
 import { readClusterDomain } from '../networking/resolv-conf.ts'
+import type { Splicer } from '../ports/splicing/splicer.ts'
 import type { CoordinatorCallbacks, Member, PodCoordinator } from '../replicas/coordinator.ts'
 import { registerReplicaMetrics } from '../replicas/metrics.ts'
 import { Replica } from '../replicas/replica.ts'
@@ -39,6 +40,8 @@ export interface JoinOptions extends Omit<SettingsCheck, 'namespace' | 'entries'
   readonly leaseSeconds?: number | undefined
   /** The version of Tenantry, which `tenantry version` reads from the Lease. @default not reported */
   readonly version?: string | undefined
+  /** See RouterOptions. */
+  readonly splicer?: Splicer | undefined
   /** Called when another replica of the database has left. */
   readonly onPeerGone?: (() => void) | undefined
 }
@@ -79,7 +82,15 @@ function createCoordinator(options: JoinOptions, callbacks: CoordinatorCallbacks
   const { host, store, data, address = '127.0.0.1', advertised, pod, leaseSeconds, clock, log, onPeerGone } = options
   const common = { ...callbacks, host, address, leaseSeconds, clock, log }
   if (typeof store === 'string') return new SoleManager({ ...common, store: data, endsAtRestore: store !== 'memory' })
-  const replica = new Replica({ ...common, onPeerGone, database: store.backend, advertised: advertised[0], pod })
+  const { splicer } = options
+  const replica = new Replica({
+    ...common,
+    onPeerGone,
+    splicer,
+    database: store.backend,
+    advertised: advertised[0],
+    pod,
+  })
   registerReplicaMetrics(options.metrics, () => replica)
   return replica
 }

@@ -17,6 +17,8 @@ export class MemoryLedger {
   readonly #listWorkers: () => readonly string[]
   /** By worker. The report of a process that has exited stays until its successor has sent one. */
   readonly #reports = new Map<string, MemoryReport>()
+  /** The relay processes of the supervisor. */
+  ownRelays = 0
 
   constructor(limitBytes: number, listWorkers: () => readonly string[]) {
     this.#limitBytes = limitBytes
@@ -29,7 +31,8 @@ export class MemoryLedger {
     const isNotable =
       Math.abs(report.totalBytes - before.totalBytes) >= NOTICE_BYTES ||
       report.processes !== before.processes ||
-      report.upstreams !== before.upstreams
+      report.upstreams !== before.upstreams ||
+      report.relays !== before.relays
     this.#reports.set(worker, isNotable ? report : { ...before, grantBytes: report.grantBytes })
     return isNotable
   }
@@ -55,6 +58,7 @@ export class MemoryLedger {
 
   #sum(omitted?: string): WorkerTotals {
     const others = this.#listWorkers().filter((worker) => worker !== omitted)
-    return others.reduce((sum, worker) => addTotals(sum, this.#reports.get(worker) ?? NO_TOTALS), NO_TOTALS)
+    const own = { ...NO_TOTALS, relays: this.ownRelays }
+    return others.reduce((sum, worker) => addTotals(sum, this.#reports.get(worker) ?? NO_TOTALS), own)
   }
 }

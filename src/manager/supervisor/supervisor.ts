@@ -12,6 +12,7 @@ import { INCOMING_DIRECTORY, removePartialUploads } from '../backup/pending-rest
 import type { SupervisorCalls, Surroundings } from '../link/protocol.ts'
 import { decideProposal, RegistryCopy } from '../link/registry-copy.ts'
 import { mayBeEndpoint } from '../networking/host-service-identity.ts'
+import { RelayPool } from '../ports/splicing/relay-pool.ts'
 import { blameEarlierExits } from '../quarantine/exits.ts'
 import type { Member, PodCoordinator } from '../replicas/coordinator.ts'
 import { getShard } from '../replicas/shards.ts'
@@ -64,14 +65,18 @@ export class Supervisor {
   constructor(options: SupervisorOptions) {
     const { clock, log } = options
     this.#options = options
-    this.#member = createHostMember(options, {
-      onReturn: async () => void this.#returns++,
-      onEnd: (reason) => {
-        // The rights of the workers would outlast an eviction by seconds.
-        for (const slot of this.#listWorkers()) void slot.kill()
-        options.onLost(reason)
+    const splicer = new RelayPool({ clock, log, metrics: options.metrics, reserveMemory: () => this.#reserveRelay() })
+    this.#member = createHostMember(
+      { ...options, splicer },
+      {
+        onReturn: async () => void this.#returns++,
+        onEnd: (reason) => {
+          // The rights of the workers would outlast an eviction by seconds.
+          for (const slot of this.#listWorkers()) void slot.kill()
+          options.onLost(reason)
+        },
       },
-    })
+    )
     const coordinator = (this.coordinator = this.#member.coordinator)
     this.#broker = new KeyspaceBroker(options.backend)
     this.#ledger = new MemoryLedger(options.memoryLimitBytes, () => this.#listWorkers().map(({ name }) => name))
@@ -97,7 +102,11 @@ export class Supervisor {
     this.#startFailure.promise.catch(() => undefined)
     this.#shutdown.add('handover', () => coordinator.leave(options.advertised.some(mayBeEndpoint)))
     this.#shutdown.add('intake', () => coordinator.ports.router.closePorts())
-    this.#shutdown.add('resources', () => coordinator.close())
+    this.#shutdown.add(
+      'resources',
+      () => splicer.close(),
+      () => coordinator.close(),
+    )
   }
 
   /** Resolves when the shared workers serve their clusters. @throws LeaseHeldError */
@@ -137,6 +146,16 @@ export class Supervisor {
 
   #listWorkers(): WorkerSlot[] {
     return this.#pool?.list() ?? []
+  }
+
+  /** The supervisor's relay starts whatever the workers hold, because the supervisor must copy no client bytes. */
+  #reserveRelay(): () => void {
+    const count = (change: number): void => {
+      this.#ledger.ownRelays += change
+      this.#onChange()
+    }
+    count(1)
+    return () => count(-1)
   }
 
   /** One worker stops last and withdraws the pod's addresses, when no other can write them again. */

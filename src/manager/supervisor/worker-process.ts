@@ -7,8 +7,8 @@ import { preferForOomKill } from '../../cluster/jobs/process-memory.ts'
 import type { Strike } from '../api/quarantine.ts'
 import { Link } from '../engines/remote/link.ts'
 import { HEARTBEAT_INTERVAL_MS, WORKER_LINK_FD, type PassedConnection, type WorkerCalls } from '../link/protocol.ts'
-import { toSendHandle } from '../link/sockets.ts'
 import type { ForwardedConnection, RouteWorker } from '../ports/router.ts'
+import { toSendHandle } from '../ports/sockets.ts'
 
 /** A worker that misses this many heartbeats without running is stopped or hangs. Its own watchdog ends one that spins. */
 const MAX_IDLE_HEARTBEATS = 4

@@ -17,11 +17,14 @@ import type { Engines } from '../engines/engine.ts'
 import type { StoredStates } from '../engines/stored-states.ts'
 import type { Unloader } from '../memory/unloader.ts'
 import type { TrafficMetrics } from '../traffic/metrics.ts'
+import type { RelayPool } from '../ports/splicing/relay-pool.ts'
 import type { StandbyOptions } from '../ports/standby.ts'
 
 export interface ManagerOptions {
   readonly host: Client
   readonly engines: Engines
+  /** The relay processes of the engines and of the router. @default none */
+  readonly relays?: Pick<RelayPool, 'close'> | undefined
   readonly storage: StoredStates
   /** Holds the state registry. */
   readonly store: Store

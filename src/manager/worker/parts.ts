@@ -89,7 +89,11 @@ export class ManagerParts {
       () => coordinator.ports.router.closePorts(),
       () => options.budget.close(),
     )
-    shutdown.add('resources', () => coordinator.close())
+    shutdown.add(
+      'resources',
+      () => options.relays?.close(),
+      () => coordinator.close(),
+    )
     this.leadership = coordinator.leadership
     this.runIfHeld = (cluster, work) => coordinator.shards.run(cluster, work)
     this.queue = new ReconcileQueue({

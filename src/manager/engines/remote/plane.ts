@@ -42,7 +42,8 @@ export class RemotePlane implements ControlPlane {
   #disposal: Promise<void> | undefined
 
   /** @param resources move to the control plane */
-  constructor({ budget, settings, runtime }: EngineOptions, session: Session, resources: AsyncDisposableStack) {
+  constructor(options: EngineOptions, session: Session, resources: AsyncDisposableStack) {
+    const { budget, settings, runtime, splicer } = options
     const { spec, remote, started, isLocal } = session
     const { host, link } = remote
     // A pod must not choose where the manager connects to.
@@ -55,7 +56,11 @@ export class RemotePlane implements ControlPlane {
     this.endpoint = { host: toDialAddress(settings.address ?? '127.0.0.1'), port: spec.proxy.port }
     const keyspace = getKeyspaceId(spec.stateId)
     const peer = { host, port: ports.clients, key: started.forwardKey }
-    this.connections = new Forwarder(link, peer, spec.proxy, () => runtime.fairShare.yieldIfDue(keyspace))
+    this.connections = new Forwarder(link, peer, spec.proxy, {
+      splicer,
+      busyCluster: spec.isBusy === true ? `${spec.namespace}/${spec.name}` : undefined,
+      yieldIfDue: () => runtime.fairShare.yieldIfDue(keyspace),
+    })
     const { adopt } = remote
     this.adopt =
       adopt &&
@@ -164,6 +169,7 @@ export class RemotePlane implements ControlPlane {
     if (response !== undefined) this.connections.markStopped()
     this.#stopped = { response, at: this.#clock.steady() }
     await loan.close()
+    if (response === undefined) await this.connections.waitForFence()
   }
 }
 

@@ -144,6 +144,7 @@ async function start(
     ...spec,
     proxy,
     isOptional: runtime.target.autoChoice !== undefined,
+    isBusy: runtime.target.autoChoice?.reason === 'Busy',
     ...(revision > 0 && { seen: { revision, older: mayBeOlder ? 'accept' : 'refuse' } as const }),
     // An API server that has failed to start may have consumed the upload before the previous one starts.
     ...(backup && transfers.hasUpload(runtime.id) && { incoming: backup }),
