@@ -2,7 +2,7 @@
  * Runs a host cluster and its manager on durable SQLite, and prints the kubeconfigs of four tenants as one line of JSON. The
  * argument is the engine of the tenant `auto`. The commands on standard input are:
  * - `await-move` responds when that tenant is dedicated, and confined to half of the CPUs.
- * - `forward` makes the manager copy the bytes of its new connections, as it does for a pod or with replicas.
+ * - `forward` makes the manager forward that tenant's new connections through a relay, as it does for a pod or with replicas.
  * - `adopt` makes the manager pass those connections to the child process again.
  */
 import { execFileSync } from 'node:child_process'
@@ -10,22 +10,36 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { createCluster, createVirtualCluster } from '../../src/index.ts'
+import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
+import { resources } from '../../src/client/resources.ts'
+import { silentLog } from '../../src/cluster/log.ts'
+import { Runtime } from '../../src/cluster/runtime/runtime.ts'
+import { openStore } from '../../src/cluster/storage/store.ts'
+import { createManager, startHost } from '../../src/manager/setup.ts'
 import { findChildByTitle } from '../../test/support/process-title.ts'
 import { pause } from '../report.ts'
+import { at, createTenant } from './tenants.ts'
 
 const MOVE_TIMEOUT_MS = 120_000
 
 using dataDir = mkdtempDisposableSync(join(tmpdir(), 'tenantry-neighbours-'))
-await using host = await createCluster({ store: 'sqlite', dataDir: dataDir.path, nodes: 1 })
+await using cleanup = new AsyncDisposableStack()
+const choice = { store: 'sqlite', dataDir: dataDir.path } as const
+const runtime = cleanup.adopt(new Runtime({ log: silentLog, store: await openStore(choice) }), (one) => one.close())
+const embedded = cleanup.adopt(await startHost(runtime, { nodes: 1 }), (one) => one.stop())
+const host = embedded.client
+const connection = parseKubeconfig(embedded.kubeconfig)
+const settings = { keepsDedicated: true, usesRelays: true }
+const manager = createManager({ ...choice, ...settings, runtime, log: silentLog, host, connection, embedded })
+await cleanup.adopt(manager, (one) => one.stop()).start()
+await host.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: at.namespace } })
 const tenants = {
-  packed: await createVirtualCluster({ host, name: 'packed', engine: 'packed' }),
-  auto: await createVirtualCluster({ host, name: 'auto', engine: process.argv[2] as 'auto' }),
-  quiet: await createVirtualCluster({ host, name: 'quiet', engine: 'packed' }),
-  apart: await createVirtualCluster({ host, name: 'apart', engine: 'dedicated' }),
+  packed: await createTenant(host, 'packed', 'packed'),
+  auto: await createTenant(host, 'auto', process.argv[2]!),
+  quiet: await createTenant(host, 'quiet', 'packed'),
+  apart: await createTenant(host, 'apart', 'dedicated'),
 }
-const manager = await host.manager()
-const getPlane = () => manager.controlPlane(tenants.auto.object.metadata.uid!)
+const getPlane = () => manager.controlPlane(tenants.auto.uid)
 const kubeconfigs = Object.entries(tenants).map(([name, { kubeconfig }]) => [name, kubeconfig])
 process.stdout.write(`${JSON.stringify(Object.fromEntries(kubeconfigs))}\n`)
 

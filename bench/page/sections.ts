@@ -47,7 +47,7 @@ export const SECTIONS: readonly Section[] = [
     title: 'Noisy neighbours',
     commands: ['bench/neighbours.ts'],
     method:
-      "A quiet tenant's gets are timed while a neighbour serves 64 connections with 10 MB lists, packed or after `engine: auto` has moved it. The forwarded\ncase copies that traffic through the manager, as for a pod. The bare echo process shows what sharing the cores with that load costs any program.\nThe moved control plane is confined to half of the cores. A measurement is repeated if a hypervisor took over 1 % of its CPU time.",
+      "A quiet tenant's gets are timed while a neighbour serves 64 connections with 10 MB lists, packed, in another worker, or after `engine: auto` has moved it. The forwarded\ncase copies that traffic through a relay process, as for a pod. The bare echo process shows what sharing the cores with that load costs any program.\nThe moved control plane is confined to half of the cores. A measurement is repeated if a hypervisor took over 1 % of its CPU time.",
     reference: 'Alone',
     hasPlot: true,
   },
