@@ -26,6 +26,9 @@ const FAULTS: Record<string, () => void> = {
     const end = process.threadCpuUsage().user + 1_600_000
     while (process.threadCpuUsage().user < end) for (let i = 0; i < 1_000_000; i++);
   },
+  'fill-buffers'() {
+    for (const kept = []; ;) kept.push(Buffer.alloc(4 << 20, 1))
+  },
   kill: () => process.kill(process.pid, 'SIGKILL'),
   freeze: () => process.kill(process.pid, 'SIGSTOP'),
   // To the watchdog, a main thread that gets no CPU looks the same.
@@ -41,6 +44,7 @@ if (isMainThread && (process.argv.includes('manager') || /cli.worker\.[jt]s$/.te
   JSON.stringify = (...given: Parameters<typeof stringify>) => {
     const text = stringify(...given)
     if (text?.includes('fault.test/sync') && text.includes('tenantry.dev/managed-by')) queueMicrotask(crash)
+    if (text?.includes('tenantry.dev/managed-by')) FAULTS[/fault\.test\/host-([a-z-]+)/.exec(text)?.[1] ?? '']?.()
     // A reconciliation computes the digests of manifests, and measures the parsed authentication configuration.
     if (typeof given[0] === 'string' && given[0].endsWith('# fault.test/digest')) queueMicrotask(crash)
     if (text?.includes('"path":"/fault.test/measure"')) queueMicrotask(crash)

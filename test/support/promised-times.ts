@@ -6,6 +6,7 @@ const LIMITS_MS = {
   'the pause of a handover': 1000,
   'the takeover from a killed replica': 5000,
   'the takeover after the loss of a node': 15_000,
+  "the return of a worker's other tenants": 10_000,
   'the propagation of a change to the DNS pods': 100,
   'the wake by a request, beyond the start of its pod,': 1000,
 }

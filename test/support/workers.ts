@@ -9,6 +9,7 @@ import { resources } from '../../src/client/resources.ts'
 import { getShard } from '../../src/manager/replicas/shards.ts'
 import { eventually } from './eventually.ts'
 import { at, ManagedHost } from './managers.ts'
+import type { MemoryCgroup } from './memory-cgroup.ts'
 import { freePort } from './processes.ts'
 import { WITH_FAULTS } from './quarantine.ts'
 import { end, Tenantry } from './tenantry.ts'
@@ -39,6 +40,7 @@ export class SupervisedManager implements AsyncDisposable {
   log = ''
   readonly #metricsPort: number
   readonly #clients: Client[] = []
+  #cgroup: MemoryCgroup | undefined
 
   private constructor(host: ManagedHost, metricsPort: number) {
     this.host = host
@@ -47,15 +49,23 @@ export class SupervisedManager implements AsyncDisposable {
     this.cli.env['KUBECONFIG'] = host.path('kubeconfig')
   }
 
-  static async start(flags = '--processes 2'): Promise<SupervisedManager> {
+  static async start(flags = '--processes 2', cgroup?: MemoryCgroup): Promise<SupervisedManager> {
     const manager = new SupervisedManager(await ManagedHost.start(), await freePort())
-    await manager.restart(flags)
+    manager.#cgroup = cgroup
+    await manager.restart(flags).catch(async (error) => {
+      await manager[Symbol.asyncDispose]()
+      throw error
+    })
     return manager
   }
 
   async restart(flags = '--processes 2', signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     if (this.child !== undefined) await end(this.child, signal)
-    const words = `manager --data-dir ${this.host.path('data')} --metrics-port ${this.#metricsPort} ${flags}`
+    const words = `manager --data-dir ${this.host.path('data')} --metrics-port ${this.#metricsPort} ${flags}`.trim()
+    if (this.#cgroup !== undefined) {
+      this.child = await this.#cgroup.startTenantry(words.split(' '), { ...this.cli.env, ...WITH_FAULTS })
+      return
+    }
     const { child, errors } = await this.cli.start(words, WITH_FAULTS)
     this.child = child
     this.log = errors
@@ -95,7 +105,7 @@ export class SupervisedManager implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await end(this.child, 'SIGKILL')
+    if (this.child !== undefined) await end(this.child, 'SIGKILL')
     for (const client of this.#clients) await client.close()
     await this.host[Symbol.asyncDispose]()
     this.cli[Symbol.dispose]()
