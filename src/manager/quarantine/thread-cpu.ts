@@ -1,13 +1,18 @@
 /** Reads the CPU time of the main thread. Wall time would also count a stopped process, a suspended machine and an overloaded CPU. */
-import { readFileSync } from 'node:fs'
+import { openSync, readSync } from 'node:fs'
 
 /** Linux reports CPU time in hundredths of a second on every architecture. */
 const MS_PER_CLOCK_TICK = 10
 
+/** The file stays open, because opening it at each poll costs more than the rest of the poll. */
+let statFile: number | undefined
+const buffer = Buffer.alloc(1024)
+
 /** Can be called on any thread. Without /proc, it returns the CPU time of the whole process. */
 export function readMainThreadCpuMs(): number {
   try {
-    const stat = readFileSync(`/proc/self/task/${process.pid}/stat`, 'latin1')
+    statFile ??= openSync(`/proc/self/task/${process.pid}/stat`, 'r')
+    const stat = buffer.toString('latin1', 0, readSync(statFile, buffer, 0, buffer.length, 0))
     // The fields after the command's name start with the third, and utime and stime are the 14th and the 15th.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     return (Number(fields[11]) + Number(fields[12])) * MS_PER_CLOCK_TICK
