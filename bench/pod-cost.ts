@@ -4,7 +4,9 @@
  *
  * A pod's CPU time covers its start, its deletion, and the collection of its garbage in the idle manager.
  *
- * Usage: node bench/pod-cost.ts [--real-host] [PODS/TENANTS]     The default is 1000/10. BENCH_BASE names another commit.
+ * With three or more busy tenants, a manager before commit 30f80605 can starve one. It then spins, or a request times out.
+ *
+ * Usage: node bench/pod-cost.ts [--real-host] [PODS/TENANTS]     The default is 1000/2. BENCH_BASE names another commit.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempDisposableSync } from 'node:fs'
@@ -19,7 +21,6 @@ import { compare, pause } from './report.ts'
 import { countRounds } from './rounds.ts'
 
 const GOAL = 1.05
-/** With more, a manager before commit 30f80605 can starve a tenant until its request times out. */
 const CONCURRENT_REQUESTS = 32
 const IDLE_INTERVAL_MS = 1500
 const IDLE_UTILIZATION = 0.02
@@ -37,7 +38,7 @@ const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
   options: { 'real-host': { type: 'boolean', default: false } },
 })
-const [pods = 0, tenants = 1] = (positionals[0] ?? '1000/10').split('/').map(Number)
+const [pods = 0, tenants = 1] = (positionals[0] ?? '1000/2').split('/').map(Number)
 const base = process.env['BENCH_BASE'] ?? LAST_RELEASE.slice(0, 8)
 
 using directory = mkdtempDisposableSync(join(tmpdir(), 'tenantry-pod-cost-'))
