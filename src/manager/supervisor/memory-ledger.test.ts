@@ -74,3 +74,19 @@ test('MemoryLedger has no room for a worker that would stop the writes of all te
   exchange()
   assert.equal(ledger.hasRoom(3), false)
 })
+
+test('every worker counts the relays of the others and of the supervisor', () => {
+  const { budgets, ledger, exchange } = createWorkers()
+  const before = budgets[0].usableBytes
+  const release = budgets[1].reserveRelay(true)!
+  ledger.ownRelays++
+  exchange()
+  assert.deepEqual(
+    budgets.map(({ usableBytes }) => before - usableBytes),
+    [64 * MIB, 64 * MIB],
+  )
+  release()
+  ledger.ownRelays--
+  exchange()
+  assert.equal(budgets[0].usableBytes, before)
+})
