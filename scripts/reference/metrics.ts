@@ -74,7 +74,7 @@ export function ofProcess(): readonly Metric[] {
     registry,
     clock: { after: () => assert.fail() },
     listWorkers: () => [],
-    countUnplaced: () => 0,
+    listUnplaced: () => [],
   })
   void new RelayPool({ metrics: registry, clock: systemClock, log: silentLog, reserveMemory: () => undefined })
   registerJobMetrics(registry)

@@ -76,7 +76,9 @@ function choose(field: string, typed: string | undefined, inFile: unknown): stri
 
 function buildSpec(input: Input, fromFiles: Values = {}): object {
   const weight = readInteger(input, 'weight', 1, 100)
-  const [engine, placement, nodeView] = ['engine', 'placement', 'node-view'].map((flag) => readString(input, flag))
+  const [engine, worker, placement, nodeView] = ['engine', 'worker', 'placement', 'node-view'].map((flag) =>
+    readString(input, flag),
+  )
   const className = readString(input, 'class')
   const ttl = readTtl(input)
   const spec = applySetFlags(input, fromFiles)
@@ -84,6 +86,7 @@ function buildSpec(input: Input, fromFiles: Values = {}): object {
     ...spec,
     ...(className !== undefined && { className }),
     ...(engine && { engine }),
+    ...(worker && { worker }),
     ...(placement && { placement }),
     ...(nodeView && { nodeView }),
     ...(weight && { weight }),

@@ -83,6 +83,9 @@ test("checkSpec follows the capabilities on the manager's Lease, and assumes all
   for (const text of [stored, undefined, '{'])
     checkSpec(build({}), { ...spec, placement: 'single' }, { capabilities: read(text) })
   assert.throws(() => checkSpec(build({}), spec, { capabilities: read(stored) }), /with placement single/)
+  const own = { placement: 'single', worker: 'dedicated' }
+  checkSpec(build({}), own, { capabilities: read('{"sandbox":true,"nodeServices":true,"workers":true}') })
+  assert.throws(() => checkSpec(build({}), own, { capabilities: read(stored) }), /--processes 2/)
   const ranges = { services: ['10.200.0.0/12'], nodes: [] }
   assert.throws(() => checkSpec(build({}), spec, { ranges }), /overlaps 10\.200\.0\.0\/12/)
 })

@@ -132,6 +132,11 @@ export class Syncer {
     return this.#engine.holdShards(shards)
   }
 
+  /** With `ShardOptions.isDedicated`, this must have resolved before a cluster is added, drained or purged. */
+  holdCluster(uid: string): Promise<void> {
+    return this.#engine.holdCluster(uid)
+  }
+
   /** The number of reports about objects whose translation has exceeded its work budget. */
   get budgetsExceeded(): number {
     return this.#engine.budgetsExceeded

@@ -54,6 +54,7 @@ const CLASSES = {
       kubeconfigSecrets: [{ name: '{name}', namespace: 'argocd', labels: { a: 'b' } }],
     },
   },
+  apart: { defaults: { worker: 'dedicated' } },
   gated: { defaults: { kubernetes: { version: 'v1.36', featureGates: { SomeGate: false } } } },
   pinned: { defaults: { kubernetes: { version: 'v1.36', featureGates: {} } } },
   admins: {
@@ -88,6 +89,9 @@ const CREATIONS: readonly (readonly [spec: object, denied?: string])[] = [
   [{ className: 'big', storeLimit: '2Gi' }, 'storeLimit'],
   [{ className: 'big', isolation: { tolerations: [{ operator: 'Exists' }] } }, 'isolation.tolerations'],
   [{ className: 'big', expose: { ingress: { host: 'other.example' } } }, 'expose.ingress'],
+  [{ className: 'apart', worker: 'dedicated' }],
+  [{ className: 'apart', worker: 'shared' }, 'worker'],
+  [{ className: 'team', worker: 'dedicated' }, 'worker'],
   [{ className: 'seeded' }],
   [{ className: 'seeded', init: { charts: [{ name: 'a' }] } }],
   [{ className: 'seeded', init: { charts: [{ name: 'a', credentialsSecret: 'a' }] } }, 'init'],

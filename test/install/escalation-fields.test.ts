@@ -61,6 +61,7 @@ const CHANGES: readonly (readonly [stored: object, weaker: object])[] = [
     { isolation: { ...PRIVILEGED, networkPolicy: { publicEgress: { cidr: '198.51.0.0/16', except: [] } } } },
   ],
   vary((v) => ({ isolation: { ...PRIVILEGED, networkPolicy: { publicEgress: { enabled: v === 'b' } } } })),
+  [{ worker: 'shared' }, { worker: 'dedicated' }],
   vary((v) => ({ className: v, weight: 2 })),
   vary((v) => ({ serviceAccountIssuer: v, rules: { volumes: [v] } })),
   vary((v) => ({ controlPlaneResources: fill('requests limits', { [v]: '1' }) })),

@@ -64,6 +64,8 @@ const CREATIONS: readonly (readonly [args: readonly string[], cases: readonly Ca
       [{ controlPlaneResources: { limits: { memory: '8Gi' } } }, 'controlPlaneResources'],
       [{ rules: {} }],
       [{ rules: { volumes: ['nfs'] } }, 'rules'],
+      [{ worker: 'shared' }],
+      [{ worker: 'dedicated' }, 'worker'],
       [{ weight: 2 }, 'weight'],
       [{ storeLimit: '1Ti' }, 'storeLimit'],
       [{ nodeView: 'all' }, 'nodeView'],

@@ -25,7 +25,8 @@ async function assertFailure(t: TestContext): Promise<void> {
   t.diagnostic(`sequence ${numRuns}: ${errorInstance.message.replaceAll(/\s+/g, ' ').slice(0, 140)}`)
 }
 
-for (const row of Object.keys(ROWS))
+// The simulation has no supervisor. lifecycle/plan.test.ts and workers/own-worker.test.ts cover the row `move`.
+for (const row of Object.keys(ROWS).filter((one) => one !== 'move'))
   test(`the model test fails without the row "${row}"`, (t) => {
     t.mock.method(ROWS, row, () => false)
     return assertFailure(t)

@@ -49,9 +49,15 @@ export class SupervisedManager implements AsyncDisposable {
     this.cli.env['KUBECONFIG'] = host.path('kubeconfig')
   }
 
-  static async start(flags = '--processes 2', cgroup?: MemoryCgroup): Promise<SupervisedManager> {
+  /** @param route returns a kubeconfig for another route to the host @default a direct connection */
+  static async start(
+    flags = '--processes 2',
+    cgroup?: MemoryCgroup,
+    route?: (kubeconfig: string) => Promise<string>,
+  ): Promise<SupervisedManager> {
     const manager = new SupervisedManager(await ManagedHost.start(), await freePort())
     manager.#cgroup = cgroup
+    if (route !== undefined) writeFileSync(manager.host.path('kubeconfig'), await route(manager.host.kubeconfig))
     await manager.restart(flags).catch(async (error) => {
       await manager[Symbol.asyncDispose]()
       throw error

@@ -127,6 +127,37 @@ suite('shards', () => {
     )
   })
 
+  for (const operator of ['in', 'notin'] as const)
+    test(`an informer follows a restriction with ${operator}, and is not synced while it lacks an object`, async () => {
+      const { client } = chain.host
+      const labelsOf = (owner: string) => ({ suite: operator, part: 'a', owner })
+      const put = (name: string, owner: string) =>
+        client.create(resources.configmaps, { metadata: { name: `${operator}-${name}`, labels: labelsOf(owner) } }, at)
+      const admit = (...owners: string[]) =>
+        new Set(['x', 'y', 'z'].filter((owner) => owners.includes(owner) === (operator === 'in')))
+      await Promise.all([put('x1', 'x'), put('y1', 'y'), put('z1', 'z')])
+      const partitions = new Partitions('part', ['a'], { label: 'owner', operator, values: admit('x', 'y') })
+      partitions.select(new Set(['a']))
+      const informer = connect().informer(resources.configmaps, { labelSelector: `suite=${operator}`, partitions })
+      const listCached = () => namesOf(informer.list()).join().replaceAll(`${operator}-`, '')
+      await informer.ready()
+      assert.equal(listCached(), 'x1,y1')
+
+      partitions.restrict(admit('x'))
+      assert.equal(informer.synced, true)
+      await eventually('the cache has dropped y', () => listCached() === 'x1')
+      await Promise.all([put('y2', 'y'), client.delete(resources.configmaps, `${operator}-y1`, at)])
+      const seen: string[] = []
+      informer.onEvent(({ type, object }) => type === 'delete' && seen.push(object.metadata.name!))
+      partitions.restrict(admit('x', 'y'))
+      assert.equal(informer.synced, false)
+      await informer.ready()
+      assert.equal(listCached(), 'x1,y2')
+      await Promise.all([put('z2', 'z'), put('y3', 'y')])
+      await eventually('the watch has the added value', () => listCached() === 'x1,y2,y3')
+      assert.deepEqual(seen, [])
+    })
+
   test('the holder adopts and labels the objects of a single manager, which then leave the other caches', async () => {
     assert.equal(legacy.metadata.labels![LABEL], undefined)
     assert.equal(second.listHostPods(chain.uid).length, 1)

@@ -92,6 +92,12 @@ spec:
                         - dedicated
                         - auto
                       description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. auto: dedicated while the virtual cluster is persistently busy or large, else packed. A change restarts the API server, but none of the tenant''s pods.'
+                    worker:
+                      type: string
+                      enum:
+                        - shared
+                        - dedicated
+                      description: 'Which worker process of the manager runs the syncer and a packed control plane. shared, the default: one that serves other virtual clusters too. dedicated: one that serves only this virtual cluster, which needs a manager with workers and 128 MiB of its memory. A change restarts the API server, but none of the tenant''s pods.'
                     kubernetes:
                       type: object
                       description: Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.
@@ -1127,6 +1133,12 @@ spec:
                                 - dedicated
                                 - auto
                               description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own pod, or in its own process outside an installation. auto: dedicated while the virtual cluster is persistently busy or large, else packed. A change restarts the API server, but none of the tenant''s pods.'
+                            worker:
+                              type: string
+                              enum:
+                                - shared
+                                - dedicated
+                              description: 'Which worker process of the manager runs the syncer and a packed control plane. shared, the default: one that serves other virtual clusters too. dedicated: one that serves only this virtual cluster, which needs a manager with workers and 128 MiB of its memory. A change restarts the API server, but none of the tenant''s pods.'
                             kubernetes:
                               type: object
                               description: Runs unmodified kube-apiserver and kube-controller-manager in a dedicated control plane, in place of Tenantry's own API server and controllers. A change restarts the API server, but none of the tenant's pods.

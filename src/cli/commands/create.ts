@@ -1,6 +1,7 @@
 import { isReason } from '../../machinery/status.ts'
 import { markOwnFields } from '../../manager/api/effective-spec.ts'
 import { findUnappliedInit } from '../../manager/api/readiness.ts'
+import { WORKER_CHOICES } from '../../manager/api/worker.ts'
 import { waitUntilRunning } from '../../operations/readiness.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { summarizeCluster, printUnfinished } from '../cluster-output.ts'
@@ -46,6 +47,13 @@ export const command: Command = {
       description: 'packed (in the manager), dedicated (own pod or process) or auto (dedicated while busy or large)',
       default: 'packed',
       choices: ['packed', 'dedicated', 'auto'],
+    },
+    worker: {
+      type: 'string',
+      value: 'KIND',
+      description: 'worker process of the manager: shared (with other virtual clusters) or dedicated (its own)',
+      default: 'shared',
+      choices: WORKER_CHOICES,
     },
     ...kubernetesVersionOption,
     ...acceptVersionOption,
@@ -235,6 +243,8 @@ export const command: Command = {
     const exposed = running.status!.conditions?.find(({ type }) => type === 'Exposed')
     if (exposed?.reason === 'Refused' || exposed?.reason === 'Waiting')
       printMessage(`warning: the API server is not exposed: ${exposed.message}`)
+    const worker = running.status!.conditions?.find(({ type }) => type === 'WorkerApplied')
+    if (worker !== undefined) printMessage(`warning: ${worker.message}`)
     print(readString(input, 'output'), summarizeCluster(running), () => `${printedName}\n`)
     if (input.options['connect'] === true) {
       const { connect } = await import('./connect.ts')

@@ -38,6 +38,7 @@ export const command: Command = {
     },
     class: { ...create.options['class']!, default: 'that of the source' },
     engine: { ...create.options['engine']!, default: 'that of the source' },
+    worker: { ...create.options['worker']!, default: 'that of the source' },
     ttl: create.options['ttl']!,
     labels: create.options['labels']!,
     set: create.options['set']!,

@@ -40,6 +40,7 @@ const SHARED_OPTIONS = [
   'namespace',
   'class',
   'engine',
+  'worker',
   'placement',
   'values',
   'skip-unsupported',

@@ -65,7 +65,7 @@ export const command: Command = {
     },
     'allow-weaker-isolation': {
       type: 'boolean',
-      description: 'accept isolation settings or host rules that are weaker than those in the backup',
+      description: 'accept isolation settings, host rules or a worker that isolate less than those in the backup',
     },
     ...acceptVersionOption,
     'skip-oversized': { type: 'boolean', description: 'leave out objects beyond the limits on size and nesting' },

@@ -1,6 +1,6 @@
 import { resources } from '../../client/resources.ts'
 import type { Client } from '../../client/contract.ts'
-import { getShownEngine, getShownVersion } from '../../manager/api/engine-name.ts'
+import { getShownEngine, getShownVersion, getShownWorker } from '../../manager/api/engine-name.ts'
 import { listUnappliedPaths } from '../../manager/api/spec-in-force.ts'
 import { describeServer } from '../../manager/api/kubernetes.ts'
 import { printAuditWarning } from '../../operations/audit-notes.ts'
@@ -54,6 +54,7 @@ export const command: Command = {
           `Endpoint:   ${object.status?.endpoint ?? '<none>'}`,
           ...(object.spec.className ? [`Class:      ${object.spec.className}`] : []),
           `Engine:     ${getShownEngine(object)}`,
+          `Worker:     ${getShownWorker(object)}`,
           ...(version === undefined ? [] : [`API server: ${describeServer({ version })}${unstarted}`]),
           `Placement:  ${object.spec.placement}`,
           `Node view:  ${object.spec.nodeView}`,

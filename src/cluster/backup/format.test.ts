@@ -51,6 +51,13 @@ test('the backup reader returns the class, the namespace labels and the settings
   assert.deepEqual(stored.settings, { isolation, rules: {} })
 })
 
+test('the backup reader returns the worker of a stored backup', async () => {
+  const [{ head: stored }] = await Array.fromAsync(
+    readBackup([readFileSync(join(import.meta.dirname, 'testdata/with-worker.backup'))]),
+  )
+  assert.equal(stored.settings.worker, 'dedicated')
+})
+
 test('the backup reader rejects an invalid file and names the cause', async () => {
   const a = line('core/configmaps/d/a')
   const whole = formatHeader(head) + a + formatTrailer(1)

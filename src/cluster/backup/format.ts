@@ -21,6 +21,8 @@ export interface SavedSettings {
   readonly isolation?: { readonly runtimeClass?: string } | undefined
   /** The rules that differ from the built-in ones. */
   readonly rules?: object | undefined
+  /** `dedicated` if the spec or the class asks for a worker of its own. */
+  readonly worker?: string | undefined
 }
 
 export interface BackupHeader {

@@ -24,6 +24,8 @@ export interface Capabilities {
   readonly sandbox: boolean
   /** Whether `isolation.services: node` is available. */
   readonly nodeServices: boolean
+  /** Whether `worker: dedicated` is available. @default unknown */
+  readonly workers?: boolean
   /** The only namespaces that the manager serves. @default all */
   readonly namespaces?: readonly string[] | undefined
   /** @default unknown */
@@ -35,11 +37,12 @@ export function readCapabilities({ metadata }: KubeObject): Capabilities | undef
   try {
     const value = parseJson(metadata.annotations?.[CAPABILITIES_ANNOTATION] ?? 'null')
     if (!isObject(value)) return undefined
-    const { sandbox, nodeServices, namespaces, defaults } = value
+    const { sandbox, nodeServices, workers, namespaces, defaults } = value
     const scope = Array.isArray(namespaces) && { namespaces: namespaces.map(String) }
     return {
       sandbox: sandbox === true,
       nodeServices: nodeServices === true,
+      workers: workers === true,
       ...scope,
       ...(isObject(defaults) && { defaults }),
     }

@@ -20,6 +20,7 @@ import { BACKUP_SCHEMA, BACKUP_STATUS_SCHEMA } from './backup.ts'
 import { EXPIRY_SCHEMA, TTL_SCHEMA } from './ttl.ts'
 import { MAX_NAME_LENGTH, type VirtualClusterSpec } from './virtual-cluster.ts'
 import { LIFECYCLE_SCHEMA } from './lifecycle.ts'
+import { WORKER_SCHEMA } from './worker.ts'
 
 /** The schema of `status.conditions`, shared by all Tenantry CRDs. */
 export const conditionsSchema = {
@@ -59,6 +60,7 @@ const SPEC_SCHEMAS = {
     [...ENGINE_NAMES, 'auto'],
     "Where the control plane runs. packed: in the manager's process. dedicated: in its own pod, or in its own process outside an installation. auto: dedicated while the virtual cluster is persistently busy or large, else packed. A change restarts the API server, but none of the tenant's pods.",
   ),
+  worker: WORKER_SCHEMA,
   kubernetes: KUBERNETES_SCHEMA,
   controlPlaneResources: {
     type: 'object',

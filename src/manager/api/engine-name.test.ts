@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { getShownEngine, getShownVersion } from './engine-name.ts'
+import { getShownEngine, getShownVersion, wantsOwnWorker } from './engine-name.ts'
 
 test('getShownEngine and getShownVersion follow the spec and the class until a server has served', () => {
   const show = (kubernetes, status?) =>
@@ -15,4 +15,13 @@ test('getShownEngine and getShownVersion follow the spec and the class until a s
 test('getShownEngine ignores the engine of a spec that is not in force', () => {
   const status = { unappliedFields: [{ name: 'engine', inForce: 'packed' }] }
   assert.equal(getShownEngine({ spec: { engine: 'dedicated' }, status }), 'packed')
+})
+
+test('wantsOwnWorker follows the spec, the class and the last valid spec', () => {
+  const wants = (worker, status?) => wantsOwnWorker({ metadata: {}, spec: { ...(worker && { worker }) }, status })
+  const underClass = { class: { defaults: { worker: 'dedicated' } } }
+  assert.deepEqual([wants(undefined), wants('shared', underClass)], [false, false])
+  assert.deepEqual([wants('dedicated'), wants(undefined, underClass)], [true, true])
+  assert.equal(wants('shared', { unappliedFields: [{ name: 'worker', inForce: 'dedicated' }] }), true)
+  assert.equal(wants('dedicated', { unappliedFields: [{ name: 'worker' }] }), true)
 })

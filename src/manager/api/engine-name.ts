@@ -1,7 +1,9 @@
+import { getEffectiveSpec } from './effective-spec.ts'
 import type { UpstreamServer } from './kubernetes.ts'
 import { getQuarantineLevel } from './quarantine.ts'
 import { revertUnappliedEdits } from './spec-in-force.ts'
 import type { VirtualCluster } from './virtual-cluster.ts'
+import type { WorkerChoice } from './worker.ts'
 
 /** Whether kube-apiserver or a quarantine rules out the packed engine, whatever `spec.engine` is. */
 const requiresDedicated = (object: VirtualCluster, server: UpstreamServer | undefined): boolean =>
@@ -23,4 +25,16 @@ export function getShownEngine(object: VirtualCluster): string {
   if (getShownVersion(object) !== undefined) return 'dedicated'
   const isChosen = spec.engine === 'auto' && status?.conditions?.some(({ type }) => type === 'EngineChosen') === true
   return isChosen && status.engine !== undefined ? `auto/${status.engine.name}` : spec.engine
+}
+
+/** Returns the kind of worker to show to a user. A quarantine has a condition of its own. */
+export function getShownWorker(object: VirtualCluster): WorkerChoice {
+  const isUnapplied = object.status?.conditions?.some(({ type }) => type === 'WorkerApplied') === true
+  return isUnapplied ? 'shared' : (getEffectiveSpec(revertUnappliedEdits(object)).worker ?? 'shared')
+}
+
+/** Whether the spec or the class asks for a worker of its own. An edit that is not in force can only add that wish. */
+export function wantsOwnWorker(object: VirtualCluster): boolean {
+  const candidates = object.status?.unappliedFields === undefined ? [object] : [object, revertUnappliedEdits(object)]
+  return candidates.some((one) => getEffectiveSpec(one).worker === 'dedicated')
 }

@@ -47,6 +47,7 @@ export interface FieldTraits {
 export const FIELDS = {
   className:             { mutable: 'always',      class: 'never',    escalation: 'free',     fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'none' },
   engine:                { mutable: 'always',      class: 'creation', escalation: 'free',     fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'restart' },
+  worker:                { mutable: 'always',      class: 'replace',  escalation: 'compared', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'none' },
   kubernetes:            { mutable: 'always',      class: 'merge',    escalation: 'replaced', fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'restart' },
   placement:             { mutable: 'never',       class: 'creation', escalation: 'free',     fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'none' },
   nodes:                 { mutable: 'never',       class: 'creation', escalation: 'free',     fork: true,  restoreAsCopy: true,  clusterApi: true,  effect: 'none' },

@@ -14,7 +14,8 @@ export const REASONS = {
     StateOutdated: 'The stored state is older than a revision that was observed before.',
     StateOrphaned: 'The store has the data of a deleted virtual cluster of this name. See `tenantry orphans`.',
     InsufficientMemory:
-      "The virtual cluster's data does not fit into the manager's memory. The cluster starts as soon as it fits.",
+      "The virtual cluster's data, or its own worker, does not fit into the manager's memory. The cluster starts as soon as it fits.",
+    WaitingForWorker: 'The worker process that `spec.worker` asks for is starting.',
     Suspected: 'The start is delayed for one lease duration, to find out which virtual cluster ended a manager.',
     Quarantined: 'The quarantine holds back the start, a restore or `spec.init`. See the condition Quarantined.',
     WaitingForPod: 'The pod of the dedicated control plane is not ready. See the condition ControlPlanePod.',
@@ -129,6 +130,10 @@ export const REASONS = {
     StartFailed:
       'The packed control plane serves, because a dedicated one has not started. The message gives the cause.',
   },
+  WorkerApplied: {
+    InsufficientMemory:
+      'The virtual cluster keeps running beside others, because the worker that `spec.worker` asks for does not fit into memory.',
+  },
   ServicesShared: {
     Shared: 'All entries of the rules `hostServices` and `publishedServices` are in effect.',
     Pending: 'The rules have not been applied yet, because the virtual cluster is not in use.',
@@ -195,6 +200,7 @@ export const EVENT_REASONS = {
   EngineChanging: 'The control plane is moving to the other engine. API requests wait until its data is loaded.',
   EngineChanged: 'The control plane has moved. The message gives the engine and, for `spec.engine: auto`, the cause.',
   EngineNotChanged: 'A dedicated control plane cannot start, so the packed one serves. See the condition EngineChosen.',
+  WorkerNotApplied: 'A running virtual cluster cannot move into a worker of its own. See the condition WorkerApplied.',
   VersionNotApplied: 'The API server that `spec.kubernetes` selects cannot run. See the condition VersionApplied.',
   InitFailed: 'A part of `spec.init` cannot be applied. See the condition Initialized.',
   KubeconfigNotWritten:

@@ -17,6 +17,7 @@ import type { QuarantineStatus } from './quarantine.ts'
 import type { ExpiryStatus } from './ttl.ts'
 import type { NextSleep, SleepSpec } from './sleep.ts'
 import type { LifecycleStatus } from './lifecycle.ts'
+import type { WorkerChoice } from './worker.ts'
 
 export interface VirtualClusterSpec {
   /** The VirtualClusterClass that supplies what this spec does not set, or '' for none. @default the default class */
@@ -26,6 +27,8 @@ export interface VirtualClusterSpec {
    * while the virtual cluster is busy or large.
    */
   readonly engine: 'packed' | 'dedicated' | 'auto'
+  /** `dedicated` gives the syncer and a packed control plane a worker process of their own. @default 'shared' */
+  readonly worker?: WorkerChoice
   /** Runs unmodified kube-apiserver and kube-controller-manager, always in a dedicated control plane. @default the own API server */
   readonly kubernetes?: KubernetesSpec
   /** The resources of a dedicated control plane's pod. Each amount replaces that of the installation. */
@@ -177,6 +180,7 @@ export interface Condition {
     | 'ClaimsLost'
     | 'VersionApplied'
     | 'EngineChosen'
+    | 'WorkerApplied'
   readonly status: 'True' | 'False' | 'Unknown'
   readonly reason: string
   readonly message: string

@@ -10,7 +10,7 @@ import type { VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.
 import { resolveIsolation } from '../isolation/profiles.ts'
 import { describeWeakening, findWeakenings, type Confinement, type Weakening } from '../isolation/weakening.ts'
 
-const SECTIONS = ['isolation', 'rules'] as const
+const SECTIONS = ['isolation', 'rules', 'worker'] as const
 const PROFILE_FIELDS = [
   ...['podSecurity', 'runtimeClass', 'runtimeClasses', 'nodeSelector', 'tolerations', 'networkPolicy'].map(
     (field) => `isolation.${field}`,
@@ -18,6 +18,8 @@ const PROFILE_FIELDS = [
   'rules.runtimeClasses',
 ]
 const MAX_NAMED_FIELDS = 10
+
+const isWithin = (path: string, section: string): boolean => `${path}.`.startsWith(`${section}.`)
 
 /** Returns the fields that may become weaker: all of them with the flag, and otherwise those that `--set` changes. */
 export function listAcceptedFields(saved: object, changed: object, allowsAll: boolean): readonly string[] {
@@ -29,7 +31,7 @@ export function listAcceptedFields(saved: object, changed: object, allowsAll: bo
     if (keys.length === 0) return path === 'isolation.profile' ? PROFILE_FIELDS : [path]
     return keys.flatMap((key) => listChanges(before![key], after![key], path === '' ? key : `${path}.${key}`))
   }
-  return listChanges(saved, changed, '').filter((path) => SECTIONS.some((section) => path.startsWith(`${section}.`)))
+  return listChanges(saved, changed, '').filter((path) => SECTIONS.some((section) => isWithin(path, section)))
 }
 
 /** @param spec the effective spec @throws IsolationError */
@@ -37,6 +39,7 @@ export function resolveConfinement(spec: VirtualClusterSpec, owner: Owner, defau
   return {
     ...(spec.nodes !== 'own' && { isolation: resolveIsolation(spec.isolation, owner, defaults.isolation) }),
     rules: getNonDefaultRules({ ...defaultRules, ...defaults.rules, ...spec.rules }),
+    ...(spec.worker === 'dedicated' && { worker: spec.worker }),
   }
 }
 
@@ -55,7 +58,6 @@ export function findRestoreWeakenings(
   // The profile `dedicated` gives a copy nodes of its own.
   const toNodeLabel = ({ namespace, name }: Owner): string => JSON.stringify(`${namespace}.${name}`)
   const renamed = JSON.stringify(origin.settings).replaceAll(toNodeLabel(origin), () => toNodeLabel(target))
-  const isWithin = (path: string, section: string): boolean => `${path}.`.startsWith(`${section}.`)
   try {
     const fields = new Set(findWeakenings(parseJson(renamed) as Confinement, after).map(({ field }) => field))
     return findWeakenings(origin.settings as Confinement, after).filter(

@@ -62,10 +62,12 @@ export class SurroundingsReader {
   /** Only a start writes the settings into the status, and a fork or a restore can create a paused cluster. */
   #describeSettings(object: VirtualCluster): SavedSettings | undefined {
     const { metadata, status } = object
-    if (status?.isolation !== undefined) return { isolation: status.isolation, rules: status.rules ?? {} }
+    const spec = getEffectiveSpec(object)
+    const worker = spec.worker === 'dedicated' && { worker: spec.worker }
+    if (status?.isolation !== undefined) return { isolation: status.isolation, rules: status.rules ?? {}, ...worker }
     const owner = { namespace: metadata.namespace!, name: metadata.name! }
     try {
-      return resolveConfinement(getEffectiveSpec(object), owner, this.#options.defaults)
+      return resolveConfinement(spec, owner, this.#options.defaults)
     } catch (error) {
       if (error instanceof IsolationError) return undefined
       throw error

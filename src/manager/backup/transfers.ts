@@ -210,6 +210,11 @@ export class Transfers {
     return [...this.#server.listRunning(), ...this.#uploaded.values(), ...this.#spooling]
   }
 
+  /** Whether a client or a scheduled backup is transferring the cluster's data. */
+  isTransferring(cluster: string): boolean {
+    return this.hasClient(cluster) || this.#spooling.has(cluster)
+  }
+
   /** Whether a client is uploading or downloading a backup of the cluster. */
   hasClient(cluster: string): boolean {
     return this.#server.listRunning().includes(cluster)

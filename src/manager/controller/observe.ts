@@ -1,5 +1,6 @@
 /** Collects the facts from which lifecycle/plan.ts decides. */
 import type { EngineChoice } from '../api/auto-engine.ts'
+import { getEffectiveSpec } from '../api/effective-spec.ts'
 import { readIncident, readStop } from '../api/lifecycle.ts'
 import { getQuarantineLevel, isQuarantined } from '../api/quarantine.ts'
 import { WAKE_ANNOTATION, type SleepSpec } from '../api/sleep.ts'
@@ -15,6 +16,7 @@ import type { ReconcileContext, Subject } from '../runtime/context.ts'
 import { describeMissingRevision, describeStoredState, findMissingRevision } from '../state/outdated.ts'
 import { addRecoveryAdvice, explainLost, explainOrphaned } from '../state/recovery.ts'
 import { awaitsSavedState } from '../state/saved-ids.ts'
+import { findMissingWorker } from './own-worker.ts'
 
 /** Returns what the object and the runtime show by themselves, which is enough for a foreign or a deleted cluster. */
 export function observeRecords(
@@ -60,7 +62,8 @@ export async function observe(
   const needsCopy = runtime.running === undefined && isForkPending(context, subject)
   runtime.hasCurrentData = state.state === 'kept' && incident === undefined && !needsCopy && !hasUpload
   if (await wasWokenEarlier(context, subject)) runtime.requestWake('a request that an earlier manager has received')
-  const orphaned = transfers.isRestoreRequested(object) ? undefined : explainOrphaned(state)
+  const isRestoreRequested = transfers.isRestoreRequested(object)
+  const orphaned = isRestoreRequested ? undefined : explainOrphaned(state)
   const records = observeRecords(context, subject)
   // A replica of an earlier release leaves the time in the status when it wakes the cluster.
   const recorded = records.stop?.next === 'Asleep' ? records.nextWake : undefined
@@ -73,7 +76,9 @@ export async function observe(
           stoppedBytes: mayResume ? (await context.storage.measure(state.id)).storedBytes : undefined,
         }
       : undefined
-  return { ...records, nextWake, orphaned, needsCopy, hasUpload, incident, engine }
+  const missingWorker = findMissingWorker(context.coordinator, runtime.key, spec ?? getEffectiveSpec(object))
+  const worker = { missingWorker, isRestoreRequested, isRunning: runtime.running !== undefined }
+  return { ...records, ...worker, nextWake, orphaned, needsCopy, hasUpload, incident, engine }
 }
 
 export function observeEngine(

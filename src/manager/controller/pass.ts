@@ -24,6 +24,7 @@ import type { ValidSpec } from '../state/valid-specs.ts'
 import { markServed, markUnserved } from './classes/held-fields.ts'
 import type { SettingsChoice } from './desired.ts'
 import { observe, observeIdleness } from './observe.ts'
+import { findMissingWorker, SHARED_WORKER_CONDITION } from './own-worker.ts'
 
 /** For a cluster that no plan starts, whatever its spec says. */
 export const UNREAD: SettingsChoice = { spec: 'unread', problem: undefined }
@@ -51,6 +52,8 @@ function isLastingRejection(error: unknown): error is StatusError {
 export class Pass {
   subject: Subject
   choice = UNREAD
+  /** Whether the pass has ended because the cluster moves into a worker of its own. */
+  isAwaitingWorker = false
   readonly #context: ReconcileContext
   readonly #signal: AbortSignal
   /** The plan that is being carried out, and whose outcome the status does not show yet. */
@@ -77,6 +80,7 @@ export class Pass {
       if (isApplied && next.state === 'Serving')
         return this.#schedule(await step(sampleTraffic(context, subject, next)))
       if (next.decision === 'reject') await this.#rejectDecision()
+      if (next.state === 'Starting') return step(this.#awaitWorker(next))
       const outcome = await step(this.carryOut(next))
       isApplied = outcome?.state === 'Serving' && outcome.blocker === undefined
       if (next.state === 'Unloaded' || (outcome !== undefined && !isApplied)) return
@@ -142,6 +146,19 @@ export class Pass {
       ? `the namespace ${object.metadata.namespace!} is being deleted, and the data of the virtual cluster is kept. To undo the deletion, see ${formatDocsLink('operations/backup-and-restore.md#undo-the-deletion-of-a-virtualcluster-the-crd-or-the-namespace')}`
       : messageOf(error)
     await this.#write(recorded, { state, blocker: { reason: 'Error', message } })
+  }
+
+  /** The supervisor reads from the status what the class or the last valid spec asks for. A running cluster serves until the move. */
+  async #awaitWorker(next: Plan): Promise<void> {
+    const { object, runtime } = this.subject
+    const { spec, classReport, fields: { unappliedFields } = {} } = this.choice
+    this.isAwaitingWorker = true
+    const applied = classReport && markUnserved(classReport.applied, object.status?.class)
+    const fields = { unappliedFields, ...(spec === 'current' && { class: applied }) }
+    if (runtime.running !== undefined) return this.record(object, { fields })
+    runtime.enter('Starting')
+    const conditions = classReport ? [classReport.condition] : []
+    await this.#write(next, { state: 'Starting', blocker: next.blocker, fields, conditions })
   }
 
   /** The queue keeps the earliest of several delays. */
@@ -238,7 +255,11 @@ export class Pass {
     if (runtime.isStatusUncertain) await statusWriter.refresh(object)
     const latest = statusWriter.getLatest(object)
     const now = context.now()
-    const conditions = [describeQuarantine(latest)].filter((one) => one !== undefined)
+    const spec = this.choice.settings?.spec
+    const sharesWorker = runtime.running && spec && findMissingWorker(coordinator, runtime.key, spec) === 'NoMemory'
+    const conditions = [describeQuarantine(latest), sharesWorker ? SHARED_WORKER_CONDITION : undefined].filter(
+      (one) => one !== undefined,
+    )
     const facts = { ...describeDesired(object, this.choice), now, replica: coordinator.name, conditions }
     const { unappliedFields, invalidFields, awaitedVersion } = this.choice.fields ?? {}
     const fields = { unappliedFields, invalidFields, awaitedVersion, ...outcome.fields }

@@ -1,5 +1,6 @@
 /** The VirtualCluster reconciler. It takes a cluster into this manager's hands, and pass.ts brings it into its state. */
 import { isReason } from '../../machinery/status.ts'
+import { getEffectiveSpec } from '../api/effective-spec.ts'
 import { mayRunPacked } from '../api/engine-name.ts'
 import { getUid, toStateId, type StateId } from '../api/ids.ts'
 import { dropExpiredStrikes, getQuarantineLevel } from '../api/quarantine.ts'
@@ -31,6 +32,7 @@ import { formatPublicKubeconfig } from '../runtime/kubeconfigs/proxy.ts'
 import { chooseSettings, type SettingsChoice } from './desired.ts'
 import { adoptInitSecrets } from './init-secrets.ts'
 import { observeRecords } from './observe.ts'
+import { findMissingWorker } from './own-worker.ts'
 import { describeDesired, Pass, UNREAD } from './pass.ts'
 import { reserveSavedId } from './saved-state.ts'
 
@@ -73,6 +75,7 @@ export class Reconciler {
 
     object = await reserveSavedId(context, object)
     const state = states.identify(object)
+    if (known?.id !== state.id) await context.syncer.holdCluster(state.id)
     const runtime = await runtimes.acquire(context, object, state.id)
     const pass = new Pass(context, { object, owner: runtime.owner, state, runtime, wantedClass: undefined }, signal)
     if (first.state !== 'Deleting') return this.#reconcileLive(pass, await assignDefaultClass(context, object), signal)
@@ -130,9 +133,13 @@ export class Reconciler {
     const step = attributeSteps(context, runtime)
     try {
       pass.subject = await step(this.#claim(pass, assigned))
+      // A client loses its request if the cluster moves between the answer and the transfer.
+      const mayMove = this.#mayMove(pass.subject)
+      if (!mayMove) await step(this.#answerTransfer(pass.subject))
       const isDelayed = await step(this.#followQuarantine(pass))
       pass.choice = await step(this.#readSettings(pass.subject, isDelayed))
       await pass.run(isDelayed)
+      if (mayMove && !pass.isAwaitingWorker) await step(this.#answerTransfer(pass.subject))
       await context.transfers.unmarkRestored(pass.subject.object, runtime.id)
     } catch (error) {
       runtime.isStatusUncertain = true
@@ -147,7 +154,7 @@ export class Reconciler {
     return isClaimed ? 'done' : 'requeue-after-lease'
   }
 
-  /** Binds the VirtualCluster to its class, its state and this manager, and answers its request for a transfer. */
+  /** Binds the VirtualCluster to its class, its state and this manager. */
   async #claim(pass: Pass, assigned: ClassAssignment): Promise<Subject> {
     const context = this.#context
     const { subject } = pass
@@ -166,8 +173,17 @@ export class Reconciler {
     const object = await context.statusWriter.ensureMetadata(bound, state.id, takes, answer)
     if (adoption !== undefined) context.event(object, 'Warning', 'StateAdopted', adoption)
     context.transfers.enforceQuarantine(state.id, getQuarantineLevel(object.status?.quarantine))
-    await context.transfers.acceptRequest(object, state, () => findRestoreTarget(context, object, state.id))
     return { ...subject, object, wantedClass: wanted }
+  }
+
+  #mayMove({ object, runtime, wantedClass }: Subject): boolean {
+    const defaults = wantedClass === undefined || 'reason' in wantedClass ? undefined : wantedClass.defaults
+    return findMissingWorker(this.#context.coordinator, runtime.key, getEffectiveSpec(object, defaults)) === 'Pending'
+  }
+
+  #answerTransfer({ object, state }: Subject): Promise<void> {
+    const context = this.#context
+    return context.transfers.acceptRequest(object, state, () => findRestoreTarget(context, object, state.id))
   }
 
   /** Removes the strikes and the suspicion that have expired. Returns whether the start of a suspect is delayed. */

@@ -87,7 +87,10 @@ export class ShardWorkload implements Workload {
   }
 
   isPinned(unit: Unit): boolean {
-    return this.#options.transfers.listBusyClusters().some((cluster) => cluster === unit || getShard(cluster) === unit)
+    const { transfers } = this.#options
+    // The next worker finds an upload that is not restored yet, and may be the only one that restores it.
+    if (typeof unit === 'string') return transfers.isTransferring(unit)
+    return transfers.listBusyClusters().some((cluster) => getShard(cluster) === unit)
   }
 
   async stop(unit: Unit): Promise<void> {

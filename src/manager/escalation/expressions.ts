@@ -146,6 +146,10 @@ const AMOUNTS: Readonly<Record<string, string>> = {
       `variables.newSpec.?controlPlaneResources.orValue({}) == variables.${base}Spec.?controlPlaneResources.orValue({})`,
   ),
   storeLimit: eitherBase((base) => atMost(storeLimit('new'), storeLimit(base))),
+  // A dedicated worker takes the manager's memory, and a shared one gives up the separation that a class asks for.
+  worker: eitherBase(
+    (base) => `variables.newSpec.?worker.orValue('shared') == variables.${base}Spec.?worker.orValue('shared')`,
+  ),
   // Whoever publishes the documents of virtual clusters under their issuers must be able to rely on the field.
   serviceAccountIssuer: eitherBase(
     (base) => `

@@ -3,7 +3,8 @@ import { test } from 'node:test'
 import { resolveIsolation } from './profiles.ts'
 import { describeWeakening, findWeakenings } from './weakening.ts'
 
-const resolve = ({ rules = {}, ...isolation }) => ({
+const resolve = ({ rules = {}, worker, ...isolation }) => ({
+  worker,
   isolation: resolveIsolation(isolation, { namespace: 'a', name: 'b' }, { sandbox: 'gvisor' }),
   rules,
 })
@@ -31,6 +32,7 @@ const ORDERED = [
   ['isolation.quota.requests.cpu', { quota: { 'requests.cpu': '900m' } }, { quota: { 'requests.cpu': 1 } }],
   ['isolation.limits', limit({ max: { memory: '1Gi' } }), limit({ max: { memory: '2Gi' } })],
   ['isolation.limits', limit({ min: { cpu: '1' } }), {}],
+  ['worker', { worker: 'dedicated' }, {}],
   ['rules.volumes', {}, rules({ volumes: ['nfs'] })],
   ['rules.storageClasses', rules({ storageClasses: ['fast-*'] }), {}],
   ['rules.storageClasses', rules({ classSelectors: { storageClasses: gold } }), {}],

@@ -15,6 +15,8 @@ export interface Confinement {
   readonly isolation?: IsolationPolicy | undefined
   /** @default `defaultRules`, rule by rule */
   readonly rules?: Partial<HostRules> | undefined
+  /** @default 'shared' */
+  readonly worker?: string | undefined
 }
 
 export interface Weakening {
@@ -99,7 +101,8 @@ const RULE_ORDERS: { readonly [Rule in keyof Required<HostRules>]: IsWeaker<Host
 /** Lists the settings in which `after` allows a tenant something that `before` does not. */
 export function findWeakenings(before: Confinement, after: Confinement): Weakening[] {
   const isolation = before.isolation && after.isolation ? compareIsolation(before.isolation, after.isolation) : []
-  return [...isolation, ...compareRules(before, after)]
+  const worker = check('worker', before.worker, after.worker ?? 'shared', (a, b) => a === 'dedicated' && b !== a)
+  return [...isolation, ...compareRules(before, after), ...worker]
 }
 
 /** Returns a text such as `isolation.quota.pods (50 -> none)`. */

@@ -78,6 +78,8 @@ export function* listEvents(
   if (chosen?.status === 'False' && chosen.reason !== 'WaitingForPod')
     yield ['Warning', 'EngineNotChanged', chosen.message]
   else if (chosen !== undefined && hasEngineChanged(before, after)) yield ['Normal', 'EngineChanged', chosen.message]
+  const worker = findChanged('WorkerApplied')
+  if (worker !== undefined) yield ['Warning', 'WorkerNotApplied', worker.message]
   const version = findChanged('VersionApplied')
   if (version !== undefined && hasVersionFailed(version)) yield ['Warning', 'VersionNotApplied', version.message]
   if (applied?.status === 'False') yield ['Warning', 'ClassNotApplied', applied.message]

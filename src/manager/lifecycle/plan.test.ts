@@ -69,6 +69,36 @@ test('plan is safe for every input, and unchanged when its own result is observe
   assert.equal(reached.size, 7)
 })
 
+test('plan starts nothing for a cluster that lacks its own worker', () => {
+  const asleep = { stop: stopped('Asleep', true), isDrained: true }
+  const paused = { stop: stopped('Paused', true), isDrained: true, isPaused: true }
+  const waits = 'Starting WaitingForWorker'
+  const lacksMemory = 'Blocked InsufficientMemory'
+  // The facts, and the plans while the move is pending and while it lacks memory.
+  const rows = [
+    [{}, waits, lacksMemory],
+    [{ isRunning: true }, waits, 'Serving'],
+    [{ isRunning: true, hasUpload: true }, waits, lacksMemory],
+    [{ ...asleep, isWakeRequested: true }, waits, lacksMemory],
+    [{ stop: stopped('Asleep', false) }, waits, 'Draining InsufficientMemory'],
+    [{ ...paused, isPaused: false }, waits, lacksMemory],
+    [paused, 'Paused', 'Paused'],
+    [{ ...paused, isRestoreRequested: true }, waits, 'Paused'],
+    [{ ...paused, hasUpload: true }, waits, lacksMemory],
+    [{ quarantine: 'stopped' }, 'Blocked Quarantined', 'Blocked Quarantined'],
+    [{ isDeleted: true }, 'Deleting', 'Deleting'],
+  ]
+  const describe = (facts, missingWorker) => {
+    const { state, blocker } = decide({ ...HEALTHY, ...facts, missingWorker })
+    return `${state} ${blocker?.reason ?? ''}`.trim()
+  }
+  assert.deepEqual(
+    rows.map(([facts]) => [facts, describe(facts, 'Pending'), describe(facts, 'NoMemory')]),
+    rows,
+  )
+  assert.equal(describe({ ...paused, hasUpload: true }, 'NoWorkers'), 'Blocked Invalid')
+})
+
 test('plan sleeps or unloads only a cluster that nothing pins', () => {
   const getState = (idleness, more) => decide({ ...HEALTHY, idleness: { ...BUSY, ...idleness }, ...more }).state
   assert.equal(getState({ untilSleepMs: 0 }, { spec: 'previous' }), 'Draining')

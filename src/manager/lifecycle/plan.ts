@@ -5,6 +5,7 @@ import type { IncidentKind, Stop } from '../api/lifecycle.ts'
 import type { QuarantineLevel } from '../api/quarantine.ts'
 import type { NextSleep } from '../api/sleep.ts'
 import { LOST_STATE_ANNOTATION } from '../api/virtual-cluster.ts'
+import { NO_MEMORY_MESSAGE, NO_WORKERS_MESSAGE } from '../api/worker.ts'
 import { chooseEngine, type EngineFacts } from './auto-engine.ts'
 import type { Blocker, State } from './states.ts'
 
@@ -66,13 +67,19 @@ export interface Observed {
   /** Whether the cluster is a suspect whose start is delayed. */
   readonly isDelayed: boolean
   readonly idleness: Idleness | undefined
+  /** Why a cluster that asks for a worker of its own is in another process. `Pending`: the supervisor has yet to move it. */
+  readonly missingWorker?: 'Pending' | 'NoMemory' | 'NoWorkers' | undefined
+  /** Whether the control plane runs in this process. @default false */
+  readonly isRunning?: boolean
+  /** Whether a client is about to upload a backup. @default false */
+  readonly isRestoreRequested?: boolean
   /** Only with `spec.engine: auto`. */
   readonly engine?: EngineFacts | undefined
 }
 
 export interface Plan {
   readonly state: State
-  /** In Blocked, the cause. In Draining, why no control plane may start. */
+  /** In Blocked and Starting, the cause. In Draining, why no control plane may start. */
   readonly blocker?: Blocker | undefined
   /** The value for `status.lifecycle.stop` until the cluster runs again. */
   readonly stop?: Stop | undefined
@@ -108,6 +115,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   orphaned: ({ orphaned }) => orphaned !== undefined && block({ reason: 'StateOrphaned', message: orphaned }),
   copy: (facts) => facts.needsCopy && (block(findQuarantine(facts)) || { state: 'Copying' }),
   unbound: (facts) => facts.spec === 'unbound' && block(findInvalidSpec(facts)),
+  move: planMove,
   drain: (facts) => needsDrain(facts) && { state: 'Draining', blocker: findBlocker(facts) },
   paused: (facts) => facts.isPaused && (block(findIncidentWhilePaused(facts)) || { state: 'Paused' }),
   blocked: (facts) => block(findBlocker(facts)),
@@ -179,6 +187,14 @@ function needsDrain({ stop, isDrained }: Facts): boolean {
   return stop !== undefined && (!stop.drained || (stop.next !== 'Serving' && !isDrained))
 }
 
+/** A cluster that is stopped for good, or only pauses, needs no worker of its own. */
+function planMove({ missingWorker, quarantine, isPaused, hasUpload, isRestoreRequested }: Facts): Plan | false {
+  const staysStopped = quarantine === 'stopped' || (isPaused && !hasUpload && isRestoreRequested !== true)
+  if (missingWorker !== 'Pending' || staysStopped) return false
+  const message = 'the virtual cluster is moving into a worker of its own'
+  return { state: 'Starting', blocker: { reason: 'WaitingForWorker', message } }
+}
+
 function planAsleep({ stop, nextWake, now }: Facts): Plan | false {
   if (stop?.next !== 'Asleep') return false
   if (nextWake === undefined) return { state: 'Asleep' }
@@ -204,7 +220,16 @@ function planSleep({ idleness, quarantine, generation, now }: Facts): Plan | fal
 const block = (blocker: Blocker | undefined): Plan | false => blocker !== undefined && { state: 'Blocked', blocker }
 
 const findBlocker = (facts: Facts): Blocker | undefined =>
-  findQuarantine(facts) ?? findIncident(facts) ?? findInvalidSpec(facts)
+  findQuarantine(facts) ?? findIncident(facts) ?? findInvalidSpec(facts) ?? findWorkerProblem(facts)
+
+function findWorkerProblem({ missingWorker, isRunning, hasUpload }: Facts): Blocker | undefined {
+  if (missingWorker === 'NoWorkers') return { reason: 'Invalid', message: NO_WORKERS_MESSAGE }
+  if (missingWorker !== 'NoMemory' || (isRunning === true && !hasUpload)) return undefined
+  return {
+    reason: 'InsufficientMemory',
+    message: `${NO_MEMORY_MESSAGE}. The virtual cluster starts as soon as its worker fits`,
+  }
+}
 
 function findQuarantine({ quarantine, hasUpload, isDelayed }: Facts): Blocker | undefined {
   if (quarantine === 'stopped' || (quarantine !== 'none' && hasUpload)) {
@@ -227,7 +252,7 @@ function findIncident({ incident, decision, verdict }: Facts): Blocker | undefin
 /** A paused cluster reports missing data like any other, but only a start can discard it. */
 function findIncidentWhilePaused(facts: Facts): Blocker | undefined {
   const { incident, verdict, hasUpload } = facts
-  if (hasUpload) return findQuarantine({ ...facts, isDelayed: false })
+  if (hasUpload) return findQuarantine({ ...facts, isDelayed: false }) ?? findWorkerProblem(facts)
   if (incident === undefined || verdict !== 'apply') return findIncident(facts)
   const message = `the virtual cluster is paused; resume it to apply ${LOST_STATE_ANNOTATION}=discard, or remove the annotation`
   return { reason: incident.reason, message }

@@ -52,6 +52,7 @@ const LIFETIMES: Readonly<Record<Condition['type'], Lifetime>> = {
   Ready: never,
   SpecValid: never,
   Quarantined: never,
+  WorkerApplied: never,
   Synced: whileRunning,
   ControlPlanePod: whileRunning,
   ServicesShared: whileRunning,

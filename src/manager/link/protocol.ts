@@ -2,6 +2,7 @@
  * What a supervisor and its workers say to each other. Both run the same program, so nothing here is a stored format.
  * Calls and commits share one pipe. Node's IPC channel carries only sockets, because each one delays the messages behind it.
  */
+import type { HostPattern } from '../../syncer/resources/publishing/host-names.ts'
 import type { OtherWorkers, WorkerTotals } from '../memory/shares.ts'
 import type { ForwardedConnection } from '../ports/router.ts'
 import type { Rights, WorkerIdentity } from '../replicas/coordinator.ts'
@@ -51,6 +52,13 @@ export interface Proposal {
   readonly changes: EntryChanges
 }
 
+/** Host names that a worker is about to write to the host, under the rule `exclusiveHosts`. */
+export interface HostNameClaim {
+  /** The state id. */
+  readonly tenant: string
+  readonly patterns: readonly HostPattern[]
+}
+
 export interface SupervisorCalls {
   /** @param isUrgent whether a write waits, so that a lapsed Lease must be renewed first */
   renew(isUrgent: boolean): Promise<Renewal>
@@ -62,6 +70,8 @@ export interface SupervisorCalls {
   closePort(target: { readonly port: number; readonly cluster: string }): void
   /** See `ApiPortsOptions.announce`. */
   announce(nothing: undefined): Promise<void>
+  /** See `HostNameClaims.claim`. */
+  claimHostNames(claim: HostNameClaim): string | undefined
   /** The worker can take clusters. */
   reportReady(nothing: undefined): void
   /** The start has failed, and the worker exits. */

@@ -104,6 +104,9 @@ export class WorkerCoordinator implements Coordinator {
     for (const cluster of changed) (this.shards.workload as Workload | undefined)?.enqueue(cluster)
   }
 
+  readonly claimHostNames: NonNullable<Coordinator['claimHostNames']> = (tenant, patterns) =>
+    this.#options.link.call('claimHostNames', { tenant, patterns }, Infinity)
+
   readRights(): Rights {
     return this.leadership.readRights()
   }

@@ -79,6 +79,14 @@ export function hasRoomForWorker(limitBytes: number, usableBytes: number, totalB
   return usableBytes >= limitBytes / 4 && totalBytes <= usableBytes * BUDGET_SHARE
 }
 
+/** The most shared workers that a manager can have. */
+export const MAX_WORKERS = 32
+
+/** Returns the lowest memory limit, in whole MiB, at which `hasRoomForWorker` holds for this many workers without tenants. */
+export function computeMinLimitMiB(workers: number): number {
+  return Math.ceil(((MANAGER_BYTES + SUPERVISOR_BYTES + (workers - 1) * WORKER_BYTES) * 4) / 3 / MIB)
+}
+
 /** Returns the size up to which a cluster counts as small, when all other clusters hold `othersBytes`. */
 export function computeSmallBytes(usableBytes: number, othersBytes: number): number {
   return Math.max(

@@ -2,6 +2,7 @@
  * How a manager gets its virtual clusters: as the only manager of its store (sole.ts), or as a replica (replica.ts). A worker
  * gets a part of them from its supervisor, which is one of the two (link/worker-coordinator.ts).
  */
+import type { IngressHostOwnershipOptions } from '../../syncer/lifecycle/ingress-hosts.ts'
 import type { Candidate, Leadership } from '../leader-election/elector.ts'
 import type { ApiPorts } from '../ports/api-ports.ts'
 import type { Shutdown } from '../shutdown.ts'
@@ -38,6 +39,10 @@ export interface Coordinator {
   readonly name: string | undefined
   /** Set in a worker process. */
   readonly worker?: WorkerIdentity
+  /** Set in a worker process: the clusters that need a worker of their own, for which there is no memory. */
+  readonly unplaced?: ReadonlySet<string>
+  /** Set in a worker process. */
+  readonly claimHostNames?: IngressHostOwnershipOptions['claim']
   readonly leadership: Leadership
   /** Empty until the manager has joined the host. */
   readonly registry: RegistryEntries

@@ -55,6 +55,8 @@ interface Work {
 export class HeldShards {
   /** Set before the first unit is added. */
   workload!: Workload
+  /** Called when {@link listElsewhere} may have changed: after a cluster has stopped, and before one is loaded. */
+  onElsewhereChange: (() => void) | undefined
   readonly #options: HeldShardsOptions
   readonly #held = new Map<Unit, Phase>()
   /** The clusters that do not follow their shard, whether this process holds them or not. */
@@ -74,6 +76,11 @@ export class HeldShards {
   /** The clusters of a shard that is still loading are not served. */
   countLoaded(): number {
     return this.list().filter((shard) => this.#held.get(shard) !== 'loading').length
+  }
+
+  /** Lists the clusters of the held shards that other workers hold. */
+  listElsewhere(): string[] {
+    return [...this.#separate].filter((cluster) => !this.#held.has(cluster))
   }
 
   getUnit(cluster: string): Unit {
@@ -175,6 +182,7 @@ export class HeldShards {
     this.#held.delete(unit)
     for (const cluster of this.#separate)
       if (!this.#held.has(cluster) && !this.#held.has(getShard(cluster))) this.#separate.delete(cluster)
+    this.onElsewhereChange?.()
     onRemoved()
   }
 
@@ -186,6 +194,7 @@ export class HeldShards {
   /** Never rejects. */
   async #load(units: readonly Unit[]): Promise<void> {
     const { clock, log, signal } = this.#options
+    this.onElsewhereChange?.()
     while (!signal.aborted) {
       try {
         await this.workload.load(units)

@@ -42,6 +42,8 @@ export interface JoinOptions extends Omit<SettingsCheck, 'namespace' | 'entries'
   readonly version?: string | undefined
   /** See RouterOptions. */
   readonly splicer?: Splicer | undefined
+  /** Whether this process supervises workers. @default false */
+  readonly hasWorkers?: boolean
   /** Called when another replica of the database has left. */
   readonly onPeerGone?: (() => void) | undefined
 }
@@ -66,6 +68,7 @@ export function createHostMember(options: JoinOptions, callbacks: CoordinatorCal
     const capabilities = {
       sandbox: isolation?.sandbox !== undefined,
       nodeServices: isolation?.gate !== undefined,
+      workers: options.hasWorkers === true,
       namespaces: host.namespaces,
       defaults: omitIfLarge({ isolation, rules }),
     }

@@ -18,6 +18,7 @@ import type { Member, PodCoordinator } from '../replicas/coordinator.ts'
 import { getShard } from '../replicas/shards.ts'
 import { Shutdown } from '../shutdown.ts'
 import { ExitReports } from './exit-reports.ts'
+import { HostNameClaims } from './host-name-claims.ts'
 import { createHostMember, type JoinOptions } from './join.ts'
 import { startMemoryGuard } from './memory-guard.ts'
 import { MemoryLedger } from './memory-ledger.ts'
@@ -53,6 +54,7 @@ export class Supervisor {
   readonly #ledger: MemoryLedger
   readonly #metrics: WorkerMetrics
   readonly #exits: ExitReports
+  readonly #hostNames = new HostNameClaims(() => this.#options.clock.steady())
   /** Only read, for the start of a worker. */
   readonly #entries = new RegistryCopy(() => Promise.reject(new Error('the supervisor writes the registry itself')))
   /** Rejects if a shared worker cannot start before the supervisor is ready. */
@@ -67,7 +69,7 @@ export class Supervisor {
     this.#options = options
     const splicer = new RelayPool({ clock, log, metrics: options.metrics, reserveMemory: () => this.#reserveRelay() })
     this.#member = createHostMember(
-      { ...options, splicer },
+      { ...options, splicer, hasWorkers: true },
       {
         onReturn: async () => void this.#returns++,
         onEnd: (reason) => {
@@ -84,7 +86,7 @@ export class Supervisor {
       registry: options.metrics,
       clock,
       listWorkers: () => this.#listWorkers(),
-      countUnplaced: () => this.#pool?.unplaced.size ?? 0,
+      listUnplaced: () => this.#pool?.unplaced ?? [],
     })
     this.#exits = new ExitReports({
       host: options.host,
@@ -248,6 +250,7 @@ export class Supervisor {
       propose: (proposal) => decideProposal(coordinator.registry, proposal),
       listen: ({ port, cluster }) => binder.listen(port, cluster),
       closePort: ({ port, cluster }) => binder.closePort(port, cluster),
+      claimHostNames: (claim) => this.#hostNames.claim(slot.name, claim),
       announce: () => coordinator.ports.announce(),
     }
   }

@@ -14,7 +14,7 @@ export interface WorkerMetricsOptions {
   readonly registry: Registry
   readonly clock: Pick<Clock, 'after'>
   listWorkers(): readonly WorkerSlot[]
-  countUnplaced(): number
+  listUnplaced(): Iterable<string>
 }
 
 export class WorkerMetrics {
@@ -36,12 +36,13 @@ export class WorkerMetrics {
       },
       () => listWorkers().map(({ name, live }) => [[name], Number(live !== undefined)]),
     )
-    registry.gauge(
+    registry.addListedGauge(
       {
         name: 'tenantry_worker_unplaced_virtual_clusters',
-        help: 'Virtual clusters that need a worker of their own, for which the manager has no memory. Only with workers.',
+        help: '1 for each virtual cluster that needs a worker of its own, for which the manager has no memory. That worker has the name of the cluster.',
+        labels: ['worker'],
       },
-      options.countUnplaced,
+      () => Array.from(options.listUnplaced(), (name) => [[name], 1]),
     )
     this.#exits = registry.counter({
       name: 'tenantry_worker_exits_total',

@@ -112,9 +112,12 @@ export class ManagerParts {
     const { watchdog } = options
     const steady = () => options.clock.steady()
     this.trials = new Trials({ watchdog, delayMs: this.leadership.leaseDurationMs, now, steady, isWorker })
+    const isDedicated = coordinator.worker?.kind === 'dedicated'
+    const shards = { count: SHARD_COUNT, find: (id: string) => this.#findShard(id), isDedicated }
     this.syncer = new Syncer({
       host: this.host,
-      ...((options.isReplica || isWorker) && { shards: { count: SHARD_COUNT, find: (id) => this.#findShard(id) } }),
+      ...((options.isReplica || isWorker) && { shards }),
+      claimHostNames: coordinator.claimHostNames,
       onTurn: watchdog?.beginTurn,
       newQueue: () => options.newQueue(),
       clock: options.clock,

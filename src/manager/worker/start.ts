@@ -35,6 +35,7 @@ import { createLocalInstaller } from '../init/helm-local.ts'
 import type { InstallChart } from '../init/helm.ts'
 import { Standby } from '../ports/standby.ts'
 import { ValidSpecs } from '../state/valid-specs.ts'
+import { holdOwnStates, omitDepartedClusters } from './host-caches.ts'
 import type { ManagerParts } from './parts.ts'
 
 /** Events are delayed so that they do not compete with the writes that a user is waiting for. */
@@ -83,6 +84,10 @@ export async function startManager(parts: ManagerParts): Promise<void> {
   )
   parts.states = states
   parts.syncer.shards?.pin(findStrayShards(hostObjects, states))
+  const { worker } = coordinator
+  if (worker?.kind === 'dedicated') await step(holdOwnStates(parts.syncer, worker.name, hostObjects, states))
+  if (worker?.kind === 'shared')
+    shutdown.add('intake', omitDepartedClusters(parts.syncer, coordinator.shards, informer, states))
   await step(parts.syncer.holdShards([]))
   const ownership = new ClusterOwnership(parts.options.host, parts.leadership)
   const statusWriter = new StatusWriter({

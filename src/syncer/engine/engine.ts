@@ -13,7 +13,7 @@ import { ShardLabeller } from '../host/shard-labeller.ts'
 import { HostShards, type ShardOptions } from '../host/shards.ts'
 import { labels } from '../identity.ts'
 import type { HookContext } from '../lifecycle/hooks.ts'
-import { hasOwnRules, HostContext } from '../lifecycle/host-context.ts'
+import { hasOwnRules, HostContext, type HostContextOptions } from '../lifecycle/host-context.ts'
 import { Lifecycle } from '../lifecycle/registry.ts'
 import { notifyAddressesChange } from '../lifecycle/tenant-hooks.ts'
 import type { HostRules } from '../policy/host-rules.ts'
@@ -41,6 +41,8 @@ export interface EngineOptions extends WorkerOptions {
   newQueue(): FairQueue<Work>
   /** Set for a replica, which caches only the host objects of its shards. @default all objects are cached */
   readonly shards?: ShardOptions
+  /** Set for a worker, which must agree with the others on the rule `exclusiveHosts`. @default it decides alone */
+  readonly claimHostNames?: HostContextOptions['claimHostNames']
   /** Called when the pod overheads of the host's RuntimeClasses may have changed. */
   onOverheads?(): void
   /** Called when a host object that a rule may name is created or deleted: see `Syncer.findMissingObjects`. */
@@ -142,6 +144,7 @@ export class Engine {
       ranges: () => this.ranges.known.flat(),
       onClasses: () => options.onOverheads?.(),
       onNamedObject: (object) => options.onNamedObject?.(object),
+      claimHostNames: options.claimHostNames,
       podCidrs: options.podCidrs,
       onGuessedPodRanges: () => options.onGuessedPodRanges?.(),
       onAddresses: () => options.onHostAddresses?.(),
@@ -174,6 +177,7 @@ export class Engine {
       recordWarning,
       resolveAddresses: ({ tenant }, addresses) => hostContext.resolveAddresses(tenant, addresses),
       watchAllPods: () => hostContext.watchAllPods(),
+      beforeWrite: ({ tenant }, object, current) => hostContext.claimHostNames(tenant, object, current),
       beforeWithdraw: ({ tenant }, object, current) => hostContext.keepHostNames(tenant, object, current),
     })
     this.#toTenant = new ToTenantReconciler(host, hooksOf, recordWarning)
@@ -221,6 +225,10 @@ export class Engine {
   async holdShards(shards: readonly number[]): Promise<void> {
     await this.host.shards?.hold(shards, () => this.host.waitForShards())
     void this.#labeller?.run()
+  }
+
+  async holdCluster(uid: string): Promise<void> {
+    await this.host.shards?.holdCluster(uid, () => this.host.waitForShards())
   }
 
   get shardLabelFailures(): number {

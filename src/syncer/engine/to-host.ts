@@ -33,6 +33,8 @@ export interface ToHostOptions {
   resolveAddresses(session: Session, addresses: readonly string[]): Promise<void>
   /** Resolves when the host's addresses reflect the pods of all shards. */
   watchAllPods(): Promise<void>
+  /** Called before a translation is written. Returns undefined if there is nothing to wait for. @throws BlockedError */
+  beforeWrite(session: Session, object: KubeObject, host: KubeObject | undefined): Promise<void> | undefined
   /** Called before the host object of a tenant object that still exists is removed. */
   beforeWithdraw(session: Session, object: KubeObject, host: KubeObject): Promise<void>
 }
@@ -148,6 +150,8 @@ export class ToHostReconciler {
     desired.metadata.annotations![annotations.revision] = object.metadata.resourceVersion!
     if (hooks.prepareCreate !== undefined) await hooks.prepareCreate(session, namespace, desired, object)
     else if (namespace !== '') await this.#namespaces.ensure(session, namespace)
+    const permission = this.#options.beforeWrite(session, object, undefined)
+    if (permission !== undefined) await permission
     if (session.stopped) return undefined
     const { quota } = this.#options
     const held = quota.reserve(target, desired)
@@ -218,6 +222,8 @@ export class ToHostReconciler {
       let current = host
       if (isApplied(desired, host)) quota.release(session, kind, object.metadata.namespace ?? '', object.metadata.name!)
       else {
+        const permission = this.#options.beforeWrite(session, object, host)
+        if (permission !== undefined) await permission
         const held = quota.reserve(target, desired, host)
         if (held !== undefined) return held
         const record = quota.buildRecord(target, host)

@@ -24,7 +24,7 @@ import type { HostSide } from '../tenant/view.ts'
 import { EndpointAddressPolicy } from '../policy/endpoint-addresses.ts'
 import { CrdSyncer } from '../from-host/crds.ts'
 import { HostAddressBook } from '../host/addresses.ts'
-import { IngressHostOwnership } from './ingress-hosts.ts'
+import { IngressHostOwnership, type IngressHostOwnershipOptions } from './ingress-hosts.ts'
 import { FromHostSyncer } from '../from-host/objects.ts'
 import { NamedObjects, type ObjectName } from '../from-host/named-objects.ts'
 import { ControlPlaneEndpoints } from '../host/control-plane-services.ts'
@@ -55,6 +55,7 @@ export interface HostContextOptions {
   ranges(): readonly string[]
   /** The pod ranges that the host administrator names. */
   readonly podCidrs?: readonly string[] | undefined
+  readonly claimHostNames?: IngressHostOwnershipOptions['claim']
   /** Called when the guessed pod ranges change. */
   onGuessedPodRanges?(): void
   /** Called when the host's classes change. */
@@ -119,6 +120,7 @@ export class HostContext {
     this.#hostnames = rules.exclusiveHosts
       ? new IngressHostOwnership({
           host,
+          claim: options.claimHostNames,
           isKnown: (tenant) => options.sessions.get(tenant)?.isInitialSyncDone === true,
           warn: (message) => options.warn?.(message),
           isShared: (object) =>
@@ -306,6 +308,11 @@ export class HostContext {
   /** Resolves who owns the addresses to which a tenant object routes traffic. */
   resolveAddresses({ uid }: Tenant, addresses: readonly string[]): Promise<void> {
     return this.endpointPolicy.lookUp(uid, addresses)
+  }
+
+  /** See `IngressHostOwnership.claimNames`. */
+  claimHostNames({ uid }: Tenant, object: KubeObject, hostObject: KubeObject | undefined): Promise<void> | undefined {
+    return this.#hostnames?.claimNames(uid, object, hostObject)
   }
 
   /** Keeps the host names of an Ingress or route for its tenant while the object is off the host. */

@@ -4,7 +4,7 @@
  * A tenant gets a name only while no other holder has one that overlaps. The host object records that in the same write as
  * the name, so ownership survives a restart and does not depend on the age of objects. A reservation in memory covers the
  * time until that write is in the cache. Before the syncer removes a holder that the tenant still has, it stores the reservation
- * on the host (ingress-hosts-record.ts).
+ * on the host (ingress-hosts-record.ts). A worker also claims a new name from its supervisor before it writes the name.
  */
 import type { Informer, InformerEvent } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -13,7 +13,7 @@ import { isReason } from '../../machinery/status.ts'
 import type { Host } from '../host/host.ts'
 import { CLASS_ANNOTATION, decodeRecord, encodeRecord, reduceToNames } from './ingress-hosts-record.ts'
 import { OptionalInformer } from '../host/optional-informer.ts'
-import { identityOf } from '../identity.ts'
+import { identityOf, labels, MANAGED_SELECTOR } from '../identity.ts'
 import { grpcRoutes, httpRoutes, tlsRoutes } from '../resources/gateway/routes.ts'
 import { ingresses } from '../resources/ingress.ts'
 import {
@@ -27,6 +27,7 @@ import {
   type Published,
 } from '../resources/publishing/host-names.ts'
 import type { SyncedKind } from '../resources/registry.ts'
+import { BlockedError, delayed } from '../work/blocker.ts'
 import { chargeWork, type Cost } from '../../machinery/work-budget.ts'
 import { hash } from 'node:crypto'
 
@@ -36,6 +37,10 @@ const NAMES_COST: Cost = {
 }
 
 const BY_NAME = 'name'
+/** Bounds the work of the supervisor. The age of the host objects settles a tie for further names of one write. */
+const MAX_CLAIMED_NAMES = 100
+/** An alias can be any text, but no client asks for a longer name. */
+const MAX_NAME_LENGTH = 253
 const NAMED_KINDS = [ingresses, httpRoutes, grpcRoutes, tlsRoutes]
 
 /** The index keys of an Ingress or route. */
@@ -104,6 +109,8 @@ export interface IngressHostOwnershipOptions {
   isKnown(tenant: string): boolean
   /** Whether the rule `hostNames` lets a tenant use a name. */
   isAllowed(tenant: string, name: string): boolean
+  /** Resolves with a name that a tenant of another worker has just claimed, if there is one. @default there are no workers */
+  readonly claim?: ((tenant: string, patterns: readonly HostPattern[]) => Promise<string | undefined>) | undefined
   /** Logs a warning for the host administrator. */
   warn(message: string): void
 }
@@ -111,6 +118,8 @@ export interface IngressHostOwnershipOptions {
 export class IngressHostOwnership {
   readonly #options: IngressHostOwnershipOptions
   readonly #all: readonly OptionalInformer[]
+  /** Has the stored reservations of all tenants. */
+  readonly #records: Informer
   readonly #reservations = new Map<string, Reservation>()
   readonly #reservationsByKey = new Map<string, Set<Reservation>>()
   readonly #handlers = new Set<(keys: readonly string[]) => void>()
@@ -122,11 +131,16 @@ export class IngressHostOwnership {
       ({ resource, versions }) => new OptionalInformer(options.host.client, resource, '', versions),
     )
     for (const informer of this.#all) informer.addIndex(BY_NAME, getHostNameKeys)
-    options.host.informers.ConfigMap.onEvent((event) => this.#onConfigMap(event))
+    const { client, informers, shards } = options.host
+    // The caches of a worker lack the clusters of dedicated workers, or have nothing else.
+    const labelSelector = `${MANAGED_SELECTOR},${labels.reservesHostNames}`
+    this.#records =
+      shards === undefined ? informers.ConfigMap : client.informer(resources.configmaps, { labelSelector })
+    this.#records.onEvent((event) => this.#onConfigMap(event))
   }
 
   async ready(): Promise<void> {
-    await Promise.all(this.#all.map((informer) => informer.ready()))
+    await Promise.all([...this.#all, this.#records].map((informer) => informer.ready()))
   }
 
   /** Checks which kinds the host serves, and drops reservations that have lapsed. */
@@ -210,6 +224,27 @@ export class IngressHostOwnership {
     }
     this.#reserve({ id: getReservationId(tenant, object), tenant, object, lapsed: new Set() })
     return undefined
+  }
+
+  /**
+   * Claims the names that {@link tryReserve} has granted and the host object lacks. Returns undefined if there are none.
+   * @throws BlockedError; the retry finds the rival's host object, or its claim has expired
+   */
+  claimNames(tenant: string, object: KubeObject, hostObject: KubeObject | undefined): Promise<void> | undefined {
+    const { claim } = this.#options
+    if (claim === undefined || !NAMED_KINDS.some(({ resource }) => resource.kind === object.kind)) return undefined
+    const granted = this.#reservations.get(getReservationId(tenant, object))
+    if (granted === undefined) return undefined
+    const isHeld = (name: string): boolean =>
+      hostObject !== undefined && isHolder(hostObject) && hasName(hostObject, name)
+    const names = hostsOf(granted.object).filter((name) => name.length <= MAX_NAME_LENGTH && !isHeld(name))
+    if (names.length === 0) return undefined
+    const patterns = names.slice(0, MAX_CLAIMED_NAMES).map((name) => patternOf(object, name))
+    return claim(tenant, patterns).then((taken) => {
+      if (taken === undefined) return
+      const message = `the host name ${taken} has just been claimed by another virtual cluster; the syncer checks again`
+      throw new BlockedError(delayed(message), undefined)
+    })
   }
 
   #isAvailable(tenant: string, wanted: HostPattern, hostObject: KubeObject | undefined): boolean {

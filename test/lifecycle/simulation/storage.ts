@@ -117,6 +117,7 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     fetchUpload: () => undefined,
     isRestoreInterrupted: () => false,
     listBusyClusters: () => [],
+    isTransferring: () => false,
     hasUpload: (id: string) => world.uploads.has(id),
     isRestoreRequested: (object: VirtualCluster) => readRequest(object) !== undefined,
     awaiting: {

@@ -58,6 +58,7 @@ export function createSyncer(process: Process) {
     watchFor: () => undefined,
     withdrawEndpoints: () => undefined,
     holdShards: () => undefined,
+    holdCluster: () => undefined,
     watchAllPods: () => undefined,
     giveUpStorage: (id: string) => giveUpStorage(process, id),
     newestOnHost,

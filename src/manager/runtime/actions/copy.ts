@@ -9,6 +9,7 @@ import { measureWithBackup } from '../../memory/restore.ts'
 import { getKeyspaceId } from '../../state/keyspaces.ts'
 import { RecoveryRequiredError } from '../../state/recovery.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
+import { validateWorker } from '../settings/field-checks.ts'
 import { resolveClusterIsolation, resolveRules } from '../settings/resolve.ts'
 
 const RETRY_MS = 10_000
@@ -16,6 +17,7 @@ const RETRY_MS = 10_000
 /** @param object has the effective spec @throws InvalidSpecError */
 export function describeTarget(context: ReconcileContext, object: VirtualCluster, id: StateId): CopyTarget {
   const { spec } = object
+  validateWorker(spec, context.coordinator.worker !== undefined)
   if (spec.nodes === 'own') return { id, spec, rules: {} }
   const isolation = resolveClusterIsolation(context, object)
   const quota = buildClusterQuota({

@@ -63,6 +63,7 @@ export async function deleteState(context: ReconcileContext, tombstone: Tombston
   const { states, syncer } = context
   const { id } = tombstone
   await states.addTombstone(tombstone)
+  await syncer.holdCluster(id)
   syncer.unfence(id)
   await syncer.purge(id, signal)
   // The pods may need their API server and DNS while they terminate.

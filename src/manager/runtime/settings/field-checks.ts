@@ -5,6 +5,7 @@ import { InvalidSpecError } from '../../api/errors.ts'
 import { validateProxy } from '../../api/expose-proxy.ts'
 import { applyMinimumVersion, getDataVersion, resolveServer, validateMove } from '../../api/kubernetes.ts'
 import { MAX_NAME_LENGTH, type VirtualCluster } from '../../api/virtual-cluster.ts'
+import { NO_WORKERS_MESSAGE } from '../../api/worker.ts'
 import { checkInit } from '../../init/content.ts'
 import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
 import { resolveIsolation, type IsolationDefaults } from '../../isolation/profiles.ts'
@@ -53,6 +54,11 @@ export function validatePlacement({ placement }: NamedSpec['spec'], namespaces: 
     )
 }
 
+/** @throws InvalidSpecError */
+export function validateWorker({ worker }: NamedSpec['spec'], hasWorkers: boolean): void {
+  if (worker === 'dedicated' && !hasWorkers) throw new InvalidSpecError(NO_WORKERS_MESSAGE, { fields: ['worker'] })
+}
+
 /** What a client has read from the host. An unknown fact rejects no spec. */
 export interface HostFacts {
   readonly capabilities?: Capabilities | undefined
@@ -63,12 +69,13 @@ export interface HostFacts {
 
 /** Returns the message with which `resolveSettings` rejects the spec. */
 export function predictSpecProblem(object: NamedSpec, now: number, facts: HostFacts = {}): string | undefined {
-  const { sandbox = true, nodeServices = true, namespaces } = facts.capabilities ?? {}
+  const { sandbox = true, nodeServices = true, workers = true, namespaces } = facts.capabilities ?? {}
   const defaults = { ...(sandbox && { sandbox: 'assumed' }), ...(nodeServices && { gate: 'assumed' }) }
   const { spec, metadata } = object
   const { name = '', namespace = '' } = metadata
   try {
     validatePlacement(spec, namespaces)
+    validateWorker(spec, workers)
     validateFields(object, now)
     validateMove(object, getDataVersion(object), resolveServer(applyMinimumVersion(object, spec)))
     checkTenantRules(spec.rules ?? {})

@@ -14,13 +14,17 @@ import { listTokenGrants } from '../kubeconfigs/formats.ts'
 import { resolveWithdrawnRules } from '../reports/rules.ts'
 import { validateServiceRange } from '../../networking/service-range.ts'
 import { resolveAuthenticationAndAudit } from './authentication-audit.ts'
-import { validateFields, validatePlacement } from './field-checks.ts'
+import { validateFields, validatePlacement, validateWorker } from './field-checks.ts'
 import { resolveIssuer } from './issuer.ts'
 
 /** @throws InvalidSpecError if the spec is invalid or an immutable field has changed */
-function validateSpec({ host, states, now }: ReconcileContext, { object, state, runtime: { running } }: Subject): void {
+function validateSpec(
+  { host, states, coordinator, now }: ReconcileContext,
+  { object, state, runtime: { running } }: Subject,
+): void {
   const { spec } = object
   validatePlacement(spec, host.namespaces)
+  validateWorker(spec, coordinator.worker !== undefined)
   rejectUnknownFields(spec)
   validateFields(object, now())
   if (running !== undefined && running.immutableFingerprint !== fingerprintFields(spec, IMMUTABLE_FIELDS))
