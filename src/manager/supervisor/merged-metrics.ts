@@ -4,7 +4,9 @@ import { goFloat } from '../../apiserver/metrics/text.ts'
 
 /** The gauges that each process computes for the whole manager, or whose limit applies to each process. */
 const LARGEST =
-  /_timestamp_seconds$|^process_open_fds$|^tenantry_(orphaned_states|class_virtual_clusters_behind|memory_budget_(used_)?bytes|syncer_guessed_pod_ranges|quarantined|quarantine_strikes|suspected|store_limit_bytes)$/
+  /_timestamp_seconds$|^process_(open_fds|virtual_memory_bytes)$|^tenantry_(orphaned_states|blocked_deletions|class_virtual_clusters_behind|memory_budget_(used_)?bytes|syncer_guessed_pod_ranges)$/
+/** One process has a cluster. The last scrape of a stalled worker may have it too, so its gauges are never summed. */
+const OF_CLUSTER = /[{,](virtual_)?cluster="/
 /** These describe the supervisor, or the network namespace of all processes. */
 const FIRST = /^process_(start_time_seconds|max_fds|virtual_memory_max_bytes|network_)/
 const LINES_PER_TICK = 5000
@@ -38,7 +40,7 @@ export class MergedMetrics {
           const end = line.lastIndexOf(' ')
           const series = line.slice(0, end)
           if (keeps(family.type, series))
-            family.samples.set(series, mergeValues(name, family.samples.get(series), line.slice(end + 1)))
+            family.samples.set(series, mergeValues(name, family, series, line.slice(end + 1)))
         }
       }
     }
@@ -46,7 +48,7 @@ export class MergedMetrics {
 
   /** Keeps the counts of a process that has exited, because a sum that falls would look like a restart of all processes. */
   retain(pieces: Iterable<string>): Promise<void> {
-    return this.add(pieces, (type, series) => type !== 'gauge' && !/[{,](virtual_)?cluster="/.test(series))
+    return this.add(pieces, (type, series) => type !== 'gauge' && !OF_CLUSTER.test(series))
   }
 
   *render(): Generator<string> {
@@ -57,9 +59,11 @@ export class MergedMetrics {
   }
 }
 
-function mergeValues(name: string, before: string | undefined, value: string): string {
+function mergeValues(name: string, { type, samples }: Family, series: string, value: string): string {
+  const before = samples.get(series)
   if (before === undefined) return value
   if (FIRST.test(name)) return before
   const [a, b] = [before, value].map((text) => Number(text.replace('Inf', 'Infinity'))) as [number, number]
-  return goFloat(LARGEST.test(name) ? Math.max(a, b) : a + b)
+  const takesLargest = LARGEST.test(name) || (type === 'gauge' && OF_CLUSTER.test(series))
+  return goFloat(takesLargest ? Math.max(a, b) : a + b)
 }
