@@ -48,6 +48,8 @@ resources:
     memory: 512Mi
   limits:
     memory: 2Gi
+# Shared worker processes in each manager pod. 1: no workers, so one tenant can end the whole manager. 0: one for each GiB of the memory limit, at most 4, which is 2 with the default resources.
+processes: 0
 # How much data a virtual cluster without spec.storeLimit may store, at least 1Mi.
 storeLimit: 256Mi
 # Ranges of the host's pod addresses, which network isolation blocks. Set them if the network plug-in does not use the podCIDRs of the nodes. Empty: those podCIDRs, and guessed ranges for pods outside them.

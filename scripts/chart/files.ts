@@ -4,9 +4,10 @@ import { formatDocsLink } from '../../src/build/links.ts'
 import { parseImage } from '../../src/install/image.ts'
 import { TEMPLATES } from '../../src/install/objects.ts'
 import { OPTIONS, optionNames, type OptionSpec } from '../../src/install/options.ts'
-import { REPLICA_ERRORS } from '../../src/install/values.ts'
+import { describeLowLimit, REPLICA_ERRORS } from '../../src/install/values.ts'
 import { POLICY_WARNINGS } from '../../src/manager/escalation/host.ts'
 import { POLICY_MINOR_VERSION } from '../../src/manager/escalation/policy.ts'
+import { computeMinLimitMiB, MAX_WORKERS } from '../../src/manager/memory/shares.ts'
 import type { Release } from '../release/names.ts'
 import { printDocuments } from './go-template.ts'
 import { HELPERS, IMAGE_ANNOTATION } from './helpers.ts'
@@ -57,6 +58,19 @@ function chart(version: string, release?: Release): string {
   )
 }
 
+/** By the number of processes. */
+const MIN_LIMITS_MIB = Array.from({ length: MAX_WORKERS + 1 }, (_, n) => (n > 1 ? computeMinLimitMiB(n) : 0))
+
+/** `requireMemory` of src/install/values.ts. Without a limit, or with a larger unit, the amount is 0. */
+const MEMORY_CHECK = `{{- $limit := toString (get (get (.Values.resources | default dict) "limits" | default dict) "memory") }}
+{{- $unit := regexFind "[kKMGT]i?$" $limit }}
+{{- $factor := get (dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" ${2 ** 20} "Gi" ${2 ** 30} "Ti" ${2 ** 40}) $unit }}
+{{- $limitMiB := divf (mulf (trimSuffix $unit $limit) $factor) ${2 ** 20} }}
+{{- $minMiB := index (list ${MIN_LIMITS_MIB.join(' ')}) (int .Values.processes) }}
+{{- if and (gt $limitMiB 0.0) (lt $limitMiB (float64 $minMiB)) }}
+{{- fail (printf "${describeLowLimit('%v', '%v')}" .Values.processes $minMiB) }}
+{{- end }}`
+
 const NOTES = `Tenantry {{ .Chart.AppVersion }} is installed in namespace {{ .Release.Namespace }}.
 {{- if not (or .Values.persistence.enabled .Values.database.existingSecret) }}
 WARNING: without persistence every virtual cluster is lost when the manager's pod is deleted.
@@ -70,6 +84,7 @@ WARNING: without persistence every virtual cluster is lost when the manager's po
 {{- if and (gt (int .Values.replicas) 1) .Values.database.migrateTo }}
 {{- fail "${REPLICA_ERRORS.migrating}" }}
 {{- end }}
+${MEMORY_CHECK}
 {{- if and .Values.escalationPolicy.enabled (semverCompare "<1.${POLICY_MINOR_VERSION}.0-0" .Capabilities.KubeVersion.Version) }}
 WARNING: ${POLICY_WARNINGS.unsupported}.
 {{- end }}

@@ -197,11 +197,37 @@ const ALERTS: readonly Alert[] = [
     advice: ADD_MEMORY,
   },
   {
+    name: 'WorkerExited',
+    severity: 'warning',
+    pending: '1m',
+    expr: toQuery('increase(tenantry_worker_exits_total{OWN}[1h]) > 0'),
+    summary: 'A worker process has exited in the last hour, which interrupted the API of its virtual clusters.',
+    advice:
+      'The labels name the worker and the cause. The event WorkerExited on the Lease tenantry-manager names the suspects.',
+  },
+  {
+    name: 'WorkerDown',
+    severity: 'critical',
+    pending: '2m',
+    // A worker that exits again and again is up in between.
+    expr: toQuery('avg_over_time(tenantry_worker_up{OWN}[5m]) < 0.5 and tenantry_worker_up{OWN}'),
+    summary: 'A worker process does not start or keeps exiting, so its virtual clusters are not served.',
+    advice: "The label worker names the worker, and the manager's log names the cause.",
+  },
+  {
+    name: 'WorkerUnplaced',
+    severity: 'critical',
+    pending: '5m',
+    expr: toQuery('tenantry_worker_unplaced_virtual_clusters{OWN} > 0'),
+    summary: 'The worker that a virtual cluster needs for itself does not fit into memory.',
+    advice: ADD_MEMORY,
+  },
+  {
     name: 'VirtualClusterQuarantined',
     severity: 'warning',
     pending: '1m',
     expr: toQuery('tenantry_quarantined{OWN} > 0'),
-    summary: 'A virtual cluster has crashed or stalled the manager twice.',
+    summary: 'A virtual cluster has crashed, stalled or blocked a worker or the manager twice.',
     advice: 'See its condition Quarantined.',
   },
   {

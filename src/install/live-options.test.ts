@@ -22,6 +22,7 @@ const CHOICES: readonly ChosenOptions[] = [
     'database.existingSecret': 'db',
     'audit.existingClaim': 'logs',
     'backup.existingClaim': 'backups',
+    processes: 3,
     storeLimit: '1Gi',
     podCIDRs: ['198.19.0.0/16', '2001:db8::/56'],
     dnsPortRange: '11000-12000',

@@ -174,6 +174,7 @@ function readManager(set: KubeObject, container: Container, find: Find, live: Li
     'database.existingSecret': database,
     'database.migrateTo': findContainer(pod.initContainers, 'migrate-store')?.args?.[1]?.replace('--to=', ''),
     resources: container.resources ?? {},
+    processes: Number(take('--processes=') ?? 0),
     storeLimit,
     podCIDRs: takeAll('--pod-cidr=').flatMap((ranges) => ranges.split(',')),
     dnsPortRange: take('--dns-port-range='),

@@ -4,6 +4,7 @@
  */
 import { BYTES_PATTERN, DEFAULT_STORE_LIMIT } from '../manager/api/store-limit.ts'
 import { INSTALLATION_ANNOTATION } from '../manager/api/virtual-cluster.ts'
+import { MAX_WORKERS } from '../manager/memory/shares.ts'
 import type { Json } from './json.ts'
 
 export type OptionType =
@@ -159,6 +160,14 @@ export const OPTIONS = {
     type: 'object',
     default: { requests: { cpu: '100m', memory: '512Mi' }, limits: { memory: '2Gi' } },
     about: 'Resource requests and limits of the manager.',
+  },
+  processes: {
+    type: 'integer',
+    default: 0,
+    about:
+      'Shared worker processes in each manager pod. 1: no workers, so one tenant can end the whole manager. 0: one for each GiB of the memory limit, at most 4, which is 2 with the default resources.',
+    least: 0,
+    most: MAX_WORKERS,
   },
   storeLimit: {
     type: 'text',

@@ -44,3 +44,12 @@ test('an invalid value is rejected with the name of the option and the fix', () 
       set,
     )
 })
+
+test('processes is rejected where the memory limit cannot hold the workers', () => {
+  const resolve = (set: string) => options({ set: [set] })
+  for (const set of ['processes=10', 'processes=1,resources.limits.memory=256Mi', 'processes=32,resources=null'])
+    resolve(set)
+  resolve('processes=3,resources.limits.memory=704Mi')
+  assert.throws(() => resolve('processes=3,resources.limits.memory=703Mi'), /processes=3 needs .* at least 704Mi/)
+  assert.throws(() => resolve('processes=11'), /raise resources\.limits\.memory, or lower processes/)
+})

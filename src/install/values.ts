@@ -1,5 +1,7 @@
 /** Merges the user's values as Helm does, and validates them as the options of an installation. */
 import { isObject } from '../machinery/json-value.ts'
+import { parseQuantity, quantityValue } from '../machinery/quantity.ts'
+import { computeMinLimitMiB } from '../manager/memory/shares.ts'
 import { OPTIONS, optionNames, type OptionName, type OptionSpec } from './options.ts'
 import { setInto, type TypeSchema, type Values } from './set.ts'
 import type { Json } from './json.ts'
@@ -12,6 +14,10 @@ export const REPLICA_ERRORS = {
   migrating:
     'database.migrateTo needs the volume of a single manager: migrate with replicas=1, then unset database.migrateTo and scale up',
 } as const
+
+/** The chart passes placeholders. */
+export const describeLowLimit = (processes: number | string, minMiB: number | string): string =>
+  `processes=${processes} needs a memory limit of at least ${minMiB}Mi: raise resources.limits.memory, or lower processes`
 
 export interface ValueSources {
   /** The contents of values files. Later files take precedence. */
@@ -96,7 +102,16 @@ export function resolveOptions(given: Values): Options {
   if (out.get('replicas') !== 1 && out.get('database.existingSecret') === '')
     throw new OptionError(REPLICA_ERRORS.noDatabase)
   if (out.get('replicas') !== 1 && out.get('database.migrateTo') !== '') throw new OptionError(REPLICA_ERRORS.migrating)
+  requireMemory(out.get('processes') as number, getAtPath(out.get('resources') as Values, 'limits.memory'))
   return out
+}
+
+/** The manager would refuse to start, after its previous pod has stopped. The host rejects a limit that is no quantity. */
+function requireMemory(processes: number, limit: Json | undefined): void {
+  const quantity = typeof limit === 'string' || typeof limit === 'number' ? parseQuantity(String(limit)) : undefined
+  const limitMiB = quantity === undefined ? 0 : Number(quantityValue(quantity)) / 2 ** 20
+  if (processes > 1 && limitMiB > 0 && limitMiB < computeMinLimitMiB(processes))
+    throw new OptionError(describeLowLimit(processes, computeMinLimitMiB(processes)))
 }
 
 /** Merges objects recursively. `values` takes precedence. */

@@ -158,6 +158,7 @@ const container: Members = {
     '--store-limit',
     option('storeLimit'),
     when(not(given('escalationPolicy.enabled')), '--no-escalation-policy'),
+    when(given('processes'), text('--processes=', option('processes'))),
     each('podCIDRs', text('--pod-cidr=', item)),
     when(given('dnsPortRange'), text('--dns-port-range=', option('dnsPortRange'))),
     when(hasDnsPods, text('--dns-pods-namespace=', namespace)),

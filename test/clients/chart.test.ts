@@ -42,6 +42,8 @@ const TAKEN: readonly {
   { set: ['serviceMonitor.enabled=true', 'metrics.tokenSecret=prometheus'] },
   { set: ['escalationPolicy.enabled=false'] },
   { set: ['dns.replicas=0'] },
+  { set: ['processes=3,resources.limits.memory=704Mi'] },
+  { set: ['processes=32,resources.limits=null'] },
   {
     set: ['dns.replicas=3,dns.resources.limits.memory=1Gi'],
     file: 'podAnnotations: {karpenter.sh/do-not-disrupt: "false"}',
@@ -88,6 +90,7 @@ podDisruptionBudget: {maxUnavailable: 0}
 
 // prettier-ignore
 const REJECTED = [
+  'processes=11', 'processes=3,resources.limits.memory=0.7G', 'processes=2,resources.limits.memory=500000000',
   'replicas=2', 'replicas=0', 'replicas=2,database.existingSecret=db,database.migrateTo=postgres',
   'persistance.size=1Gi', 'storageClass=x', 'persistence=1', 'persistence=null', 'persistence.size=much', 'persistence.size=null', 'persistence.enabled=maybe', 'image.tag=20240101',
   'image.pullPolicy=Sometimes', 'terminationGracePeriodSeconds=0', 'nodeSelector.disk=1', 'labels.tenantry\\.dev/component=x', 'tolerations=x', 'extraArgs={1}', 'podCIDRs={10.0.0.0}',

@@ -26,6 +26,8 @@ const buildStatus = (phase: string, reason: string, value: number | string = 1, 
   [`tenantry_virtual_cluster_status virtual_cluster="${name}" phase="${phase}" reason="${reason}"`]: value,
 })
 const BACKUP = 'tenantry_backup_failing virtual_cluster="a"'
+const EXITS = 'tenantry_worker_exits_total worker="0" cause="Crash"'
+const WORKER_UP = 'tenantry_worker_up worker="0"'
 /** The time of promtool starts at 0. */
 const YESTERDAY = -86_400
 
@@ -39,6 +41,11 @@ const COMMON = {
   tenantry_memory_waiting_virtual_clusters: 0,
   tenantry_quarantined: 0,
   tenantry_suspected: 0,
+  // This worker has restarted once, before the period of the test.
+  [EXITS]: 1,
+  [WORKER_UP]: 1,
+  'tenantry_worker_up worker="starting"': '_x34 0 1',
+  'tenantry_worker_up worker="retired"': '_x29 0 stale',
   tenantry_store_limit_bytes: 100,
   tenantry_store_used_bytes: 90,
   tenantry_orphaned_states: 0,
@@ -93,6 +100,13 @@ const FAULTS: [alert: string, fault: Series, onlyStore?: string][] = [
     'VirtualClustersWaiting',
     { tenantry_memory_waiting_virtual_clusters: 1, ...buildStatus('Waiting', 'InsufficientMemory') },
   ],
+  ['WorkerExited', { [EXITS]: '0+0x10 1+0x24' }],
+  ['WorkerDown', { [WORKER_UP]: 0 }],
+  ['WorkerDown', { [WORKER_UP]: '0 0 1 '.repeat(12).trim() }],
+  [
+    'WorkerUnplaced',
+    { 'tenantry_worker_unplaced_virtual_clusters worker="b"': 1, ...buildStatus('Waiting', 'InsufficientMemory') },
+  ],
   ['VirtualClusterQuarantined', { tenantry_quarantined: 1 }],
   ['VirtualClusterSuspected', { tenantry_suspected: 1 }],
   ['ClassNotApplied', { tenantry_class_virtual_clusters_behind: 1 }],
@@ -116,6 +130,7 @@ const buildTest = (series: Series, ...alerts: string[]) => ({
       eval_time: '35m',
       exp_samples: alerts.map((alert) => ({ labels: `{alertname="Tenantry${alert}"}`, value: 1 })),
     },
+    { expr: 'ALERTS{alertname=~"TenantryWorker.*",worker=""}', eval_time: '35m', exp_samples: [] },
   ],
 })
 

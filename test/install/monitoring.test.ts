@@ -79,9 +79,11 @@ test("the alerts and the panels find their series among a real manager's metrics
   await deploy(await replicas.connect('team', address))
 
   for (const { targets } of panels) await prometheus.expectData(targets[0].expr.replaceAll('$namespace', 'here'))
-  // These have series only after a virtual cluster has caused an exit, and only with SQLite.
+  // These have series only after a virtual cluster has caused an exit, only with SQLite, or only with workers.
   const selectors = rules.flatMap(({ expr }) => expr.match(/\w+\{job="[^"]*",namespace="here"/g))
-  for (const selector of selectors.filter((one) => !/^tenantry_(quarantined|suspected|store_writable)/.test(one)))
+  for (const selector of selectors.filter(
+    (one) => !/^tenantry_(quarantined|suspected|store_writable|worker_)/.test(one),
+  ))
     await prometheus.expectData(`${selector}}`)
   await prometheus.expectAlerts('TenantryReplicaMissing')
   await end(child, 'SIGKILL')

@@ -310,6 +310,9 @@ spec:
             {{- if not .Values.escalationPolicy.enabled }}
             - --no-escalation-policy
             {{- end }}
+            {{- if .Values.processes }}
+            - {{ printf "--processes=%v" .Values.processes | toJson }}
+            {{- end }}
             {{- range .Values.podCIDRs }}
             - {{ printf "--pod-cidr=%v" . | toJson }}
             {{- end }}

@@ -200,13 +200,44 @@ spec:
             description: Raise the manager's memory limit.
             {{- end }}
             runbook_url: docs/operations/monitoring.md#alerts
+        - alert: TenantryWorkerExited
+          expr: {{ printf "increase(tenantry_worker_exits_total{job=\"tenantry-manager\",namespace=\"%v\"}[1h]) > 0" .Release.Namespace | toJson }}
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: A worker process has exited in the last hour, which interrupted the API of its virtual clusters.
+            description: The labels name the worker and the cause. The event WorkerExited on the Lease tenantry-manager names the suspects.
+            runbook_url: docs/operations/monitoring.md#alerts
+        - alert: TenantryWorkerDown
+          expr: {{ printf "avg_over_time(tenantry_worker_up{job=\"tenantry-manager\",namespace=\"%v\"}[5m]) < 0.5 and tenantry_worker_up{job=\"tenantry-manager\",namespace=\"%v\"}" .Release.Namespace .Release.Namespace | toJson }}
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: A worker process does not start or keeps exiting, so its virtual clusters are not served.
+            description: The label worker names the worker, and the manager's log names the cause.
+            runbook_url: docs/operations/monitoring.md#alerts
+        - alert: TenantryWorkerUnplaced
+          expr: {{ printf "tenantry_worker_unplaced_virtual_clusters{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: The worker that a virtual cluster needs for itself does not fit into memory.
+            {{- if .Values.database.existingSecret }}
+            description: Raise the manager's memory limit, or add replicas.
+            {{- else }}
+            description: Raise the manager's memory limit.
+            {{- end }}
+            runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryVirtualClusterQuarantined
           expr: {{ printf "tenantry_quarantined{job=\"tenantry-manager\",namespace=\"%v\"} > 0" .Release.Namespace | toJson }}
           for: 1m
           labels:
             severity: warning
           annotations:
-            summary: A virtual cluster has crashed or stalled the manager twice.
+            summary: A virtual cluster has crashed, stalled or blocked a worker or the manager twice.
             description: See its condition Quarantined.
             runbook_url: docs/operations/monitoring.md#alerts
         - alert: TenantryVirtualClusterSuspected

@@ -1,11 +1,10 @@
 /** The flag that chooses the number of a manager's worker processes. */
 import { availableParallelism } from 'node:os'
 import { formatBytes } from '../../apiserver/registry/store-limit.ts'
-import { computeWorkersUsableBytes, hasRoomForWorker, NO_TOTALS } from '../../manager/memory/shares.ts'
+import { computeMinLimitMiB, MAX_WORKERS } from '../../manager/memory/shares.ts'
 import { CliError, exitCodes } from '../../operations/errors.ts'
 import { readInteger, type Command, type Input } from '../command.ts'
 
-const MAX_PROCESSES = 32
 const MAX_DEFAULT_PROCESSES = 4
 const DEFAULT_BYTES_PER_WORKER = 2 ** 30
 
@@ -36,7 +35,7 @@ export function chooseProcesses({ memoryLimitBytes, isInMemory, isInstalled }: P
 
 /** @throws CliError */
 export function readProcesses(input: Input, facts: ProcessFacts): number {
-  const workers = readInteger(input, 'processes', 1, MAX_PROCESSES) ?? chooseProcesses(facts, availableParallelism())
+  const workers = readInteger(input, 'processes', 1, MAX_WORKERS) ?? chooseProcesses(facts, availableParallelism())
   const { memoryLimitBytes: limitBytes = Infinity, isInMemory } = facts
   if (workers > 1 && isInMemory)
     throw new CliError(
@@ -44,7 +43,7 @@ export function readProcesses(input: Input, facts: ProcessFacts): number {
       exitCodes.usage,
       'Use --store sqlite or --store postgres, or --processes 1.',
     )
-  if (workers > 1 && !hasRoomForWorker(limitBytes, computeWorkersUsableBytes(limitBytes, { ...NO_TOTALS, workers }), 0))
+  if (workers > 1 && limitBytes < computeMinLimitMiB(workers) * 2 ** 20)
     throw new CliError(
       `--processes ${workers} leaves too little of the memory limit of ${formatBytes(limitBytes)} for virtual clusters`,
       exitCodes.usage,
