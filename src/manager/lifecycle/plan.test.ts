@@ -133,7 +133,9 @@ test('computeStatus keeps the stop and the incident through an error', () => {
 const PAGE = readFileSync(`${import.meta.dirname}/../../../docs/concepts/lifecycle.md`, 'utf8')
 
 test('the table of states in the docs is STATES', () => {
-  const rows = PAGE.match(/^\| .*/gm).slice(1)
+  const rows = PAGE.split('\n## ')[0]
+    .match(/^\| .*/gm)
+    .slice(1)
   assert.deepEqual(
     rows.map((row) => row.split(/ *\| */).slice(1, 7)),
     Object.entries(STATES).map(([name, { controlPlane, syncer, port, deletesPods, phases }]) => [
