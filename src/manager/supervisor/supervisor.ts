@@ -5,6 +5,7 @@
 import { join } from 'node:path'
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
+import { endWithParent } from '../../cluster/jobs/orphans.ts'
 import type { Backend } from '../../store/backend.ts'
 import { KeyspaceBroker } from '../../store/broker.ts'
 import { serveBackend } from '../../store/remote.ts'
@@ -13,6 +14,7 @@ import type { SupervisorCalls, Surroundings } from '../link/protocol.ts'
 import { decideProposal, RegistryCopy } from '../link/registry-copy.ts'
 import { mayBeEndpoint } from '../networking/host-service-identity.ts'
 import { RelayPool } from '../ports/splicing/relay-pool.ts'
+import { getEvidenceFile } from '../quarantine/evidence.ts'
 import { blameEarlierExits } from '../quarantine/exits.ts'
 import type { Member, PodCoordinator } from '../replicas/coordinator.ts'
 import { getShard } from '../replicas/shards.ts'
@@ -210,10 +212,14 @@ export class Supervisor {
     const { program, dataDir, clock, workerSettings: settings } = this.#options
     const { coordinator } = this
     const worker = new WorkerProcess(slot.name, program, clock)
+    // A frozen worker would not notice that its supervisor is killed, and its dedicated control planes would serve outdated
+    // data beside the next manager. No tenant is to blame for such an exit, so the evidence goes too.
+    const watcher = endWithParent(-worker.pid, getEvidenceFile(dataDir, slot.name))
     const backend = this.#broker.connect(({ message }) => worker.kill(`was killed, because ${message}`))
     serveBackend(backend, worker.link)
     worker.link.serve<SupervisorCalls>({ ...reports, ...this.#createCalls(slot, worker) })
     void worker.exited.then(() => {
+      watcher[Symbol.dispose]()
       removePartialUploads(join(dataDir, INCOMING_DIRECTORY), worker.pid)
       return backend.close()
     })
