@@ -176,6 +176,12 @@ export class Transfers {
     return this.#options.markers?.has(id) ?? this.#pendingRestores.get(id) !== undefined
   }
 
+  /** Like {@link hasUpload}, also for a cluster of another worker, whose uploads this one does not follow. */
+  hasUploadInAnyWorker(id: StateId): boolean {
+    this.reloadUploads()
+    return this.hasUpload(id)
+  }
+
   /** Gets a backup that was uploaded to another replica from the store, if the store has it. */
   async fetchUpload(id: StateId): Promise<void> {
     const { markers, uploads } = this.#options

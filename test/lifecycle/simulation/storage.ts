@@ -119,6 +119,7 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     listBusyClusters: () => [],
     isTransferring: () => false,
     hasUpload: (id: string) => world.uploads.has(id),
+    hasUploadInAnyWorker: (id: string) => world.uploads.has(id),
     isRestoreRequested: (object: VirtualCluster) => readRequest(object) !== undefined,
     awaiting: {
       has: (object: VirtualCluster) => isRestoreTarget(object) || readIncident(object.status) === 'Restoring',

@@ -125,7 +125,7 @@ async function copySource(
   if (source.id === undefined) return wait('has not run under this manager yet')
   // The copy would bring the objects that have ended a manager back into its process.
   if (isQuarantined(source.object)) return wait('is quarantined; see its condition Quarantined')
-  if (transfers.hasUpload(source.id)) return wait('has a restore that is not finished')
+  if (transfers.hasUploadInAnyWorker(source.id)) return wait('has a restore that is not finished')
   // The copy of a release that Helm is installing would stay pending.
   if (isInitializing(source.object)) return wait('is still applying spec.init; see its condition Initialized')
   validateFork(object, source.object)
@@ -138,7 +138,7 @@ async function copySource(
       `spec.from.volumes: the source has ${claims.length} volumes, and a fork clones at most ${MAX_FORKED_VOLUMES}; remove the field`,
     )
   if (!(await copyKeyspace(context, object, id, source.id))) return wait('has no stored state')
-  if (transfers.hasUpload(source.id)) {
+  if (transfers.hasUploadInAnyWorker(source.id)) {
     context.copies.release(id)
     await store.drop(getKeyspaceId(id))
     return wait('has a restore that is not finished')
