@@ -54,13 +54,8 @@ class Command implements fc.AsyncCommand<Model, System> {
     const run = () => this.#operation.run({ model, system, name, traits, cluster: model.clusters.get(name)! })
     await system.interrupt(run, name, after, fault)
     model.isSettled = false
-    for (const cluster of fault === undefined ? [] : model.clusters.values()) {
-      cluster.isIdle = false
-      if (cluster.move !== undefined) cluster.move.mayRollBack = true
-      // Only a process knows of requests and of the idle time.
-      if (cluster.sleepChange === 'activity') cluster.isSleepUncertain = true
-      if (fault === 'fillMemory') cluster.asked.add('Blocked')
-    }
+    if (fault !== undefined) model.noteFault()
+    if (fault === 'fillMemory') for (const cluster of model.clusters.values()) cluster.asked.add('Blocked')
     for (const what of ['steps', operation, fault ?? 'no fault']) cover(what)
     if (!hasty || settles === 'around') await settle(model, system)
   }

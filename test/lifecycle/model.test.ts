@@ -10,14 +10,16 @@ import { readSeed } from '../support/seed.ts'
 import { coverage, finish, runSteps } from './commands.ts'
 import { EXAMPLES } from './examples.ts'
 import { Model } from './model.ts'
-import { OPERATIONS } from './operations.ts'
-import { createProperty, STORAGE_OPERATIONS } from './simulation/property.ts'
+import { OPERATIONS, WORKER_OPERATIONS } from './operations.ts'
+import { createProperty, createWorkerProperty, STORAGE_OPERATIONS } from './simulation/property.ts'
 import { Simulation } from './simulation/simulation.ts'
-import { FAULTS } from './system.ts'
+import { FAULTS, WORKER_TOPOLOGIES } from './system.ts'
 
 /** Another seed needs more sequences to be sure of reaching the rarest operation. */
 const SEQUENCES = Number(process.env['TENANTRY_LIFECYCLE_SEQUENCES'] ?? (readSeed(undefined) === undefined ? 35 : 200))
 const STORAGE_SEQUENCES = Math.ceil(SEQUENCES / 6)
+/** workers.test.ts has more. */
+const WORKER_SEQUENCES = 2
 const SCHEDULES = 5
 
 test('the manager follows the model through every operation, fault and state', async (t) => {
@@ -25,8 +27,12 @@ test('the manager follows the model through every operation, fault and state', a
   await fc.assert(createProperty(STORAGE_OPERATIONS), { seed: readSeed(1), numRuns: STORAGE_SEQUENCES })
   t.diagnostic(`${SEQUENCES + STORAGE_SEQUENCES} sequences, ${coverage.get('steps')} steps`)
   const unreached = [...Object.keys({ ...STATES, ...OPERATIONS }), ...FAULTS].filter((one) => !coverage.has(one))
-  assert.deepEqual(unreached, [])
+  assert.deepEqual(unreached, Object.keys(WORKER_OPERATIONS))
 })
+
+for (const topology of WORKER_TOPOLOGIES)
+  test(`${topology} follow the model`, () =>
+    fc.assert(createWorkerProperty(topology), { seed: readSeed(1), numRuns: WORKER_SEQUENCES }))
 
 for (const [title, steps] of Object.entries(EXAMPLES))
   test(title, async () => {

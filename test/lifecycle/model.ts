@@ -162,4 +162,13 @@ export class Model {
   isSettled = true
   /** Numbers the keys and versions. */
   steps = 0
+
+  noteFault(): void {
+    for (const cluster of this.clusters.values()) {
+      cluster.isIdle = false
+      if (cluster.move !== undefined) cluster.move.mayRollBack = true
+      // Only a process knows of requests and of the idle time.
+      if (cluster.sleepChange === 'activity') cluster.isSleepUncertain = true
+    }
+  }
 }

@@ -4,7 +4,7 @@ import { KNOWN_VERSIONS } from '../../src/manager/api/kubernetes.ts'
 import { settle } from './check.ts'
 import { DATA_OPERATIONS, replaceData } from './data-operations.ts'
 import { blocked, ClusterModel, isReachable, type Expectation, type Model } from './model.ts'
-import { BROKEN_GATE, CLASS_NAME, NAMES, type Name, type SimulatedSystem, type System } from './system.ts'
+import { BROKEN_GATE, CLASS_NAME, NAMES, type Fault, type Name, type SimulatedSystem, type System } from './system.ts'
 
 export const TRAITS = ['sleep', 'config', 'class', 'dedicated', 'paused'] as const
 export type Trait = (typeof TRAITS)[number]
@@ -329,9 +329,26 @@ export const COMMON_OPERATIONS = {
   restart: { target: 'all', run: ({ system }) => system.restart() },
 } satisfies Record<string, Operation>
 
+/** The model expects nothing else of a cluster in another worker. */
+function injectIntoWorker(fault: Fault): Operation<SimulatedSystem> {
+  return {
+    weight: 8,
+    async run({ model, system, name }) {
+      model.noteFault()
+      system.inject(fault, name)
+    },
+  }
+}
+
+export const WORKER_OPERATIONS = {
+  moveCluster: injectIntoWorker('moveToNextWorker'),
+  loseWorker: injectIntoWorker('killWorker'),
+}
+
 export const OPERATIONS = {
   ...COMMON_OPERATIONS,
   ...DATA_OPERATIONS,
+  ...WORKER_OPERATIONS,
   suspect: {
     applies: (cluster) => cluster.port !== undefined,
     run({ system, name, cluster }) {

@@ -21,7 +21,12 @@ export const FAULTS = [
   'delayInformer',
   'fillMemory',
 ] as const
-export type Fault = (typeof FAULTS)[number]
+/** Each hits the cluster's worker. With workers, `kill`, `freeze`, `evict` and `handOver` hit all processes of a manager. */
+export const WORKER_FAULTS = ['killWorker', 'freezeWorker', 'hangWorker', 'moveToNextWorker'] as const
+export type Fault = (typeof FAULTS)[number] | (typeof WORKER_FAULTS)[number]
+
+export const WORKER_TOPOLOGIES = ['the workers of a single manager', 'the workers of replicas'] as const
+export type Topology = 'replicas' | (typeof WORKER_TOPOLOGIES)[number]
 
 export const isDataKey = (key: string): boolean => /^(claim|snap)-/.test(key)
 export const toKind = (key: string) => (key.startsWith('claim-') ? 'PersistentVolumeClaim' : 'VolumeSnapshot')
@@ -95,4 +100,6 @@ export interface SimulatedSystem extends System {
   waitForDeletion(name: Name): Promise<void>
   /** Sets the share of the time in which the cluster is busy, and lets 35 minutes pass. */
   setLoad(name: Name, busyShare: number): Promise<void>
+  /** Starts a fault as a step of its own. */
+  inject(fault: Fault, name: Name): void
 }

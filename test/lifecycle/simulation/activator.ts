@@ -12,6 +12,8 @@ import { NAMESPACE } from './host.ts'
 import type { Process } from './process.ts'
 import type { World } from './world.ts'
 
+const LINGER_MS = 10_000
+
 interface Parts {
   readonly ports: ApiPorts
   readonly services: { isPortPublished(port: number): boolean }
@@ -48,13 +50,19 @@ export function createActivator(process: Process, address: string, { ports, serv
   const listeners: Listeners = {
     open: (port, destination) =>
       process.call('local', () => {
+        const other = world.listeners.get(`${address}:${port}`)
+        if (other !== process && other?.isDead === false) return false
+        world.listeners.set(`${address}:${port}`, process)
         listening.set(port, destination)
         resources.add(`activator ${destination.cluster}`)
         return true
       }),
     release(port, destination) {
-      if (listening.get(port) === destination && listening.delete(port))
-        resources.delete(`activator ${destination.cluster}`)
+      if (listening.get(port) !== destination) return
+      listening.delete(port)
+      resources.delete(`activator ${destination.cluster}`)
+      // A released port stays bound for a while.
+      clock.after(LINGER_MS, () => listening.has(port) || world.listeners.delete(`${address}:${port}`))
     },
     probe: () => process.call('local', () => true),
   }

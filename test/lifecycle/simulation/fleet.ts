@@ -1,11 +1,12 @@
 /** Starts and ends the replicas, and gives each shard to one of them, in place of the membership in PostgreSQL. */
 import { getShard } from '../../../src/manager/replicas/shards.ts'
 import type { ClusterRuntime } from '../../../src/manager/runtime/cluster-runtime.ts'
-import { NAMES, type Fault, type Name } from '../system.ts'
+import { NAMES, type Fault, type Name, type Topology } from '../system.ts'
 import type { FakePlane } from './engines.ts'
 import { NAMESPACE } from './host.ts'
 import { Process } from './process.ts'
-import { LEASE_MS, startReplica, type Replica } from './replica.ts'
+import { LEASE_MS, startSingleProcess, type Manager, type Replica } from './replica.ts'
+import { startSupervisor } from './supervisor.ts'
 import type { World } from './world.ts'
 
 export const toKey = (name: Name): string => `${NAMESPACE}/${name}`
@@ -13,24 +14,37 @@ const SHARD_OF = new Map(NAMES.map((name) => [name, getShard(toKey(name))]))
 /** The holder of shard 0 runs the expiry. */
 const SHARDS = [...new Set([...SHARD_OF.values(), 0])]
 const FAULT_MS = 2000
+const NEXT_WORKER = { shared: 'isolated', isolated: 'dedicated', dedicated: 'shared' } as const
 
 export class Fleet {
-  /** Includes those that are leaving, so that the next check sees what they have kept. */
-  replicas: Replica[] = []
-  size = 2
+  size: number
   readonly #world: World
+  readonly #topology: Topology
+  /** Includes those that are leaving, so that the next check sees what they have kept. */
+  #managers: Manager[] = []
   /** The processes that accept shards, or will once they have started. */
   readonly #members: (Process | undefined)[] = []
-  readonly #holders = new Map<number, Replica>()
+  readonly #holders = new Map<number, Manager>()
   #starts = 0
 
-  constructor(world: World) {
+  constructor(world: World, topology: Topology) {
     this.#world = world
+    this.#topology = topology
+    this.size = this.#isSingle ? 1 : 2
+  }
+
+  get #isSingle(): boolean {
+    return this.#topology === 'the workers of a single manager'
+  }
+
+  get replicas(): Replica[] {
+    return this.#managers.flatMap((manager) => manager.listReplicas())
   }
 
   findHolder(name: Name): Replica | undefined {
     const holder = this.#holders.get(SHARD_OF.get(name)!)
-    return holder?.process.isDead === false && holder.shards.isServing(SHARD_OF.get(name)!) ? holder : undefined
+    const isServing = holder?.process.isDead === false && holder.shards.isServing(SHARD_OF.get(name)!)
+    return isServing ? holder.findReplica(toKey(name)) : undefined
   }
 
   findRuntime(name: Name): ClusterRuntime | undefined {
@@ -47,10 +61,14 @@ export class Fleet {
     for (let i = 0; i < this.size; i++) {
       if (this.#members[i]?.isDead === false) continue
       const process = (this.#members[i] = new Process(this.#world))
-      void startReplica(process, `replica-${++this.#starts}`).then((replica) => this.replicas.push(replica))
+      const address = `replica-${++this.#starts}`
+      const start = this.#topology === 'replicas' ? startSingleProcess : startSupervisor
+      void start(process, { address, name: this.#isSingle ? undefined : address }).then((one) =>
+        this.#managers.push(one),
+      )
     }
-    this.replicas = this.replicas.filter(({ process }) => !process.isDead)
-    const available = this.replicas.filter(({ process }) => this.#members.includes(process))
+    this.#managers = this.#managers.filter(({ process }) => !process.isDead)
+    const available = this.#managers.filter(({ process }) => this.#members.includes(process))
     for (const [i, shard] of SHARDS.entries()) {
       const [holder, wanted] = [this.#holders.get(shard), available[i % available.length]]
       if (wanted === undefined || holder === wanted) continue
@@ -63,21 +81,22 @@ export class Fleet {
   }
 
   killAll(): void {
-    for (const process of [...this.#members, ...this.replicas.map((one) => one.process)])
+    for (const process of [...this.#members, ...this.#managers.map((one) => one.process)])
       if (process !== undefined) process.isDead = true
   }
 
   /** Ends the replicas that have left, and the faults that still wait for a write. */
   tidy(): void {
-    for (const { process } of this.replicas) {
-      process.isDead ||= !this.#members.includes(process)
-      process.losing.clear()
-    }
+    for (const { process } of this.replicas) process.losing.clear()
+    for (const { process } of this.#managers) process.isDead ||= !this.#members.includes(process)
   }
 
   inject(fault: Fault, name: Name): void {
-    const { loop } = this.#world
-    const process = this.#holders.get(SHARD_OF.get(name)!)?.process ?? this.#members[0]!
+    const { loop, placements, changes } = this.#world
+    const holder = this.#holders.get(SHARD_OF.get(name)!)
+    const process = holder?.process ?? this.#members[0]!
+    const worker = holder?.findWorker?.(toKey(name))
+    const serving = worker?.process ?? process
     const until = loop.elapsedMs + FAULT_MS
     const effects: Record<Fault, () => unknown> = {
       kill: () => (process.isDead = true),
@@ -86,14 +105,27 @@ export class Fleet {
         process.stalled.all = until + LEASE_MS
         loop.after(LEASE_MS, effects.kill)
       },
-      handOver: () => this.#members.includes(process) && (this.#members[this.#members.indexOf(process)] = undefined),
+      handOver: () =>
+        this.#isSingle
+          ? effects.kill()
+          : this.#members.includes(process) && (this.#members[this.#members.indexOf(process)] = undefined),
       endEngine: () => this.findPlane(name)?.crash(),
-      failHost: () => (process.hostFailsUntil = loop.elapsedMs + FAULT_MS / 20),
-      delayHost: () => (process.stalled.host = until),
-      loseHostResponse: () => process.losing.add('host'),
-      loseCommitResponse: () => process.losing.add('store'),
-      delayInformer: () => this.replicas.forEach((one) => (one.process.stalled.watch = until)),
-      fillMemory: () => (process.memoryFullUntil = until),
+      failHost: () => (serving.hostFailsUntil = loop.elapsedMs + FAULT_MS / 20),
+      delayHost: () => (serving.stalled.host = until),
+      loseHostResponse: () => serving.losing.add('host'),
+      loseCommitResponse: () => serving.losing.add('store'),
+      delayInformer: () => [...this.#managers, ...this.replicas].forEach((one) => (one.process.stalled.watch = until)),
+      fillMemory: () => (serving.memoryFullUntil = until),
+      killWorker: () => worker?.kill(),
+      freezeWorker: () => worker && (serving.stalled.all = Math.max(serving.stalled.all, until)),
+      hangWorker: () => {
+        if (worker !== undefined) serving.stalled.all = until + FAULT_MS
+        loop.after(FAULT_MS, effects.killWorker)
+      },
+      moveToNextWorker: () => {
+        placements.set(name, NEXT_WORKER[placements.get(name) ?? 'shared'])
+        changes.emit('placement', name)
+      },
     }
     effects[fault]()
     // The end of a fault is a turn, in which waiting requests and moves continue.

@@ -15,18 +15,21 @@ export class Process {
   readonly losing = new Set<Channel>()
   hostFailsUntil = 0
   memoryFullUntil = 0
-  isDead = false
   writes = 0
+  readonly #supervisor: Process | undefined
+  #isDead = false
 
-  constructor(world: World) {
+  /** @param supervisor a worker ends and freezes with it */
+  constructor(world: World, supervisor?: Process) {
     const { loop } = world
+    this.#supervisor = supervisor
     this.world = world
     this.clock = {
       now: () => loop.now() + world.clockShiftMs,
       steady: () => loop.elapsedMs,
       after: (delayMs, run) => {
         const fire = (): void => {
-          if (this.stalled.all > loop.elapsedMs) cancel = loop.after(this.stalled.all - loop.elapsedMs, fire)
+          if (this.frozenUntil > loop.elapsedMs) cancel = loop.after(this.frozenUntil - loop.elapsedMs, fire)
           else if (!this.isDead) run()
         }
         let cancel = loop.after(delayMs, fire)
@@ -35,10 +38,22 @@ export class Process {
     }
   }
 
+  get isDead(): boolean {
+    return this.#isDead || this.#supervisor?.isDead === true
+  }
+
+  set isDead(isDead: boolean) {
+    this.#isDead = isDead
+  }
+
+  get frozenUntil(): number {
+    return Math.max(this.stalled.all, this.#supervisor?.stalled.all ?? 0)
+  }
+
   async call<T>(channel: Channel, effect: () => T): Promise<T> {
     const { loop } = this.world
     await loop.waitForTurn()
-    const stalledMs = Math.max(this.stalled.all, this.stalled[channel]) - loop.elapsedMs
+    const stalledMs = Math.max(this.frozenUntil, this.stalled[channel]) - loop.elapsedMs
     if (stalledMs > 0 || this.isDead) await new Promise<void>((resolve) => this.clock.after(stalledMs, resolve))
     if (channel === 'host' && this.hostFailsUntil > loop.elapsedMs) throw new Error('injected: the host is away')
     return effect()

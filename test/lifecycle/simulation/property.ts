@@ -3,13 +3,14 @@ import fc from 'fast-check'
 import { finish, Sequences } from '../commands.ts'
 import { DATA_OPERATIONS } from '../data-operations.ts'
 import { Model } from '../model.ts'
-import { OPERATIONS, type OperationName } from '../operations.ts'
-import { FAULTS } from '../system.ts'
+import { OPERATIONS, WORKER_OPERATIONS, type OperationName } from '../operations.ts'
+import { FAULTS, WORKER_FAULTS, type Fault, type Topology } from '../system.ts'
 import { Simulation } from './simulation.ts'
 
 export const STEPS = 60
 
-const LIFECYCLE_OPERATIONS = Object.keys(OPERATIONS).filter((one) => !(one in DATA_OPERATIONS)) as OperationName[]
+const ALL_OPERATIONS = Object.keys(OPERATIONS) as OperationName[]
+const LIFECYCLE_OPERATIONS = ALL_OPERATIONS.filter((one) => !(one in DATA_OPERATIONS || one in WORKER_OPERATIONS))
 
 /** Claims and snapshots with whatever stops a sync or replaces data. Among all operations, they would rarely meet. */
 // prettier-ignore
@@ -18,12 +19,23 @@ export const STORAGE_OPERATIONS = [
   'changeEngine', 'moveServer', 'strikeSync', 'liftQuarantine', 'loseState', 'outdateState', 'returnState', 'discard', 'restart',
 ] as OperationName[]
 
-export function createProperty(operations = LIFECYCLE_OPERATIONS) {
-  const sequences = new Sequences(operations, FAULTS, STEPS)
+export function createProperty(
+  operations = LIFECYCLE_OPERATIONS,
+  faults: readonly Fault[] = FAULTS,
+  topology?: Topology,
+) {
+  const sequences = new Sequences(operations, faults, STEPS)
   return fc.asyncProperty(fc.noShrink(fc.nat(999)), sequences, async (schedule, commands) => {
     const model = new Model()
-    const real = new Simulation(model, schedule)
+    const real = new Simulation(model, schedule, topology)
     await fc.asyncModelRun(() => ({ model, real }), commands)
     await finish(model, real)
   })
+}
+
+export function createWorkerProperty(topology: Topology) {
+  // The end of a suspicion would move its cluster at a time that the model does not know. `moveCluster` stands for it.
+  const omitted = ['suspect', ...(topology === 'the workers of replicas' ? [] : ['addReplica', 'removeReplica'])]
+  const operations = ALL_OPERATIONS.filter((one) => !(one in DATA_OPERATIONS || omitted.includes(one)))
+  return createProperty(operations, [...FAULTS, ...WORKER_FAULTS, ...WORKER_FAULTS], topology)
 }

@@ -1,4 +1,5 @@
 /** Connects the real controller to the fakes of one process, as manager.ts connects it to the real parts. */
+import { waitForPoll } from '../../../src/client/batches.ts'
 import { createFairQueue } from '../../../src/client/fair-queue.ts'
 import { MANAGER_ANNOTATION, type VirtualCluster } from '../../../src/manager/api/virtual-cluster.ts'
 import type { ControllerContext } from '../../../src/manager/controller/context.ts'
@@ -9,6 +10,7 @@ import { needsReconcile, ReconcileQueue, toOwner } from '../../../src/manager/co
 import { Reconciler } from '../../../src/manager/controller/reconciler.ts'
 import { reopenPort, resumeDeletions } from '../../../src/manager/controller/startup.ts'
 import { ShardWorkload } from '../../../src/manager/controller/workload.ts'
+import type { WorkerCoordinator } from '../../../src/manager/link/worker-coordinator.ts'
 import { Unloader } from '../../../src/manager/memory/unloader.ts'
 import { ApiPorts } from '../../../src/manager/ports/api-ports.ts'
 import type { StandbySettings } from '../../../src/manager/ports/standby.ts'
@@ -33,25 +35,62 @@ const IDENTITY = 'tenantry-system'
 /** Any other error of a reconciliation is a fault of the manager, or a member that a fake lacks. */
 const EXPECTED_ERROR = /injected|has been modified|not found|exited during its start|cannot be read from the host/
 
+/** `name` is the value of `status.replica`, which a single manager leaves out. */
+export interface Identity {
+  readonly address: string
+  readonly name: string | undefined
+}
+
+/** What the fleet gives shards to: one process, or a supervisor. */
+export interface Manager {
+  readonly process: Process
+  readonly shards: HeldShards
+  take(shard: number): void
+  listReplicas(): readonly Replica[]
+  /** Returns the process that serves a cluster of a held shard, unless the cluster is between two workers. */
+  findReplica(cluster: string): Replica | undefined
+  findWorker?(cluster: string): { readonly process: Process; kill(): void } | undefined
+}
+
+/** A process that runs virtual clusters: a replica, or a worker. */
 export interface Replica {
   readonly process: Process
   readonly context: ControllerContext
   readonly activator: FakeActivator
   readonly shards: HeldShards
   readonly acceptedTransfers: ReadonlySet<string>
-  take(shard: number): void
+  refreshRegistry(): void
 }
 
 /** A fake has only the members that the controller uses. */
-const fake = (members: object): never => members as never
-const ignore = (): undefined => undefined
+export const fake = (members: object): never => members as never
+export const ignore = (): undefined => undefined
 
-export async function startReplica(process: Process, name: string): Promise<Replica> {
-  const { world, clock, resources } = process
-  const track = (resource: string, isHeld: boolean): void => void resources[isHeld ? 'add' : 'delete'](resource)
+export function createLog({ world }: Process) {
   const warn = (message: string, { error }: { error?: unknown } = {}): void =>
     world.require(typeof error !== 'string' || EXPECTED_ERROR.test(error), `${message}: ${String(error)}`)
-  const log = { debug: ignore, info: ignore, warn, error: warn }
+  return { debug: ignore, info: ignore, warn, error: warn }
+}
+
+export async function startSingleProcess(process: Process, identity: Identity): Promise<Manager> {
+  const replica = await startReplica(process, identity)
+  const { shards } = replica
+  const take = (shard: number): void => {
+    replica.refreshRegistry()
+    shards.add([shard])
+  }
+  return { process, shards, take, listReplicas: () => [replica], findReplica: () => replica }
+}
+
+export async function startReplica(
+  process: Process,
+  { address, name }: Identity,
+  supervised?: Pick<WorkerCoordinator, 'shards' | 'worker'>,
+): Promise<Replica> {
+  const { world, clock, resources } = process
+  const track = (resource: string, isHeld: boolean): void => void resources[isHeld ? 'add' : 'delete'](resource)
+  const log = createLog(process)
+  const worker = supervised?.worker
   const registry = createRegistry(process)
   const informer = createInformer(
     process,
@@ -60,11 +99,11 @@ export async function startReplica(process: Process, name: string): Promise<Repl
   )
   const storage = createStorage(process)
   const runtimes = new Runtimes()
-  const shards = new HeldShards({ clock, log, signal: new AbortController().signal })
+  const shards = supervised?.shards ?? new HeldShards({ clock, log, signal: new AbortController().signal })
   const runIfHeld = shards.run.bind(shards)
   // Simulated time passes within one real tick, and would use up the queue's time budget.
   const queue = new ReconcileQueue({ queue: createFairQueue({ clock }), clock: { steady: () => 0 }, log, runIfHeld })
-  const ports = new ApiPorts(fake({ registry, log, isShared: true, announce: ignore }))
+  const ports = new ApiPorts(fake({ registry, log, isShared: name !== undefined, announce: ignore }))
   ports.router.listen = async () => true
   const ownership = {
     identity: IDENTITY,
@@ -92,7 +131,7 @@ export async function startReplica(process: Process, name: string): Promise<Repl
   const acceptedTransfers = new Set<string>()
   const watchdog = fake({ beginStep: ignore, watch: (id: string, what?: object) => track(`trial ${id}`, !!what) })
   const services = createServices(process, ports.claims)
-  const activator = createActivator(process, name, { ports, services, runtimes })
+  const activator = createActivator(process, address, { ports, services, runtimes })
   const context: ControllerContext = fake({
     ...common,
     runtimes,
@@ -103,9 +142,9 @@ export async function startReplica(process: Process, name: string): Promise<Repl
     volatile: false,
     specs: new ValidSpecs(registry),
     statusWriter: new StatusWriter(fake(common)),
-    trials: new Trials({ ...clock, watchdog, delayMs: LEASE_MS }),
+    trials: new Trials({ ...clock, watchdog, delayMs: LEASE_MS, isWorker: worker !== undefined }),
     unloader: new Unloader({ clock, budget: fake({ totalBytes: 0, budgetBytes: 1, onSharesChange: ignore }) }),
-    coordinator: { name, ports, peerAddresses: [], leadership: { namespace: IDENTITY } },
+    coordinator: { name, worker, ports, peerAddresses: [], leadership: { namespace: IDENTITY } },
     engines: createEngines(process, (owner) => queue.add(owner)),
     syncer: createSyncer(process),
     store: createStore(process),
@@ -158,12 +197,14 @@ export async function startReplica(process: Process, name: string): Promise<Repl
       void resumeDeletions(parts, reconciler, context.services, (cluster, work) =>
         selects(cluster) ? runIfHeld(cluster, work) : undefined,
       ),
-    startSingletons: () => (expiry = new ExpiryController({ ...parts, identity: IDENTITY, uptime })).start(),
+    startSingletons() {
+      ;(expiry = new ExpiryController({ ...parts, identity: IDENTITY, uptime })).start()
+      if (worker === undefined) return
+      // The workload waits for the real event loop next, and the other shards of a worker start afterwards.
+      world.loop.fileReads++
+      void waitForPoll().then(() => world.loop.fileReads--)
+    },
     stopSingletons: async () => expiry?.stop(),
   })
-  const take = (shard: number): void => {
-    registry.refresh()
-    shards.add([shard])
-  }
-  return { process, context, activator, shards, acceptedTransfers, take }
+  return { process, context, activator, shards, acceptedTransfers, refreshRegistry: registry.refresh }
 }

@@ -5,7 +5,7 @@ import { TRANSFER_ANNOTATION } from '../../../src/manager/api/virtual-cluster.ts
 import { annotations } from '../../../src/syncer/identity.ts'
 import { isRetained } from '../../../src/syncer/resources/storage/host-storage.ts'
 import type { Model } from '../model.ts'
-import { CLASS_NAME, NAMES, type Fault, type Name, type SimulatedSystem, type View } from '../system.ts'
+import { CLASS_NAME, NAMES, type Fault, type Name, type SimulatedSystem, type Topology, type View } from '../system.ts'
 import { listSlices } from './activator.ts'
 import { FakePlane, FakeStandby } from './engines.ts'
 import { Fleet, toKey } from './fleet.ts'
@@ -38,14 +38,14 @@ export class Simulation implements SimulatedSystem {
   #countdown: { turns: number; readonly name: Name; readonly fault: Fault | undefined } | undefined
   #lastName: Name = 'a'
 
-  constructor(model: Model, schedule: number) {
+  constructor(model: Model, schedule: number, topology: Topology = 'replicas') {
     this.#loop = new Loop(schedule, () => {
       if (this.#countdown !== undefined && this.#countdown.turns-- === 0) this.#injectFault()
       this.#fleet.balance()
       this.#invariants.checkTurn()
     })
     this.#world = new World(this.#loop, model)
-    this.#fleet = new Fleet(this.#world)
+    this.#fleet = new Fleet(this.#world, topology)
     this.#invariants = new Invariants(this.#world, this.#fleet)
     this.#fleet.balance()
     void this.setClass({ storeLimit: model.storeLimit })
@@ -90,7 +90,7 @@ export class Simulation implements SimulatedSystem {
     let isServed = false
     const hasEnded = await this.#loop.run(SETTLE_MS, () => {
       const holder = this.#fleet.findHolder(name)
-      if (holder === undefined || holder.process.stalled.all > this.#loop.elapsedMs) return false
+      if (holder === undefined || holder.process.frozenUntil > this.#loop.elapsedMs) return false
       const route = holder.shards.workload.route(toKey(name))
       const plane: unknown = route.to === 'local' && route.plane
       if (plane instanceof FakeStandby && !woken.has(plane) && woken.add(plane)) plane.wake()
@@ -111,8 +111,9 @@ export class Simulation implements SimulatedSystem {
     const hasPod = (): boolean => this.#world.listPods(id).some(({ endsAt }) => endsAt === undefined)
     return this.#loop.run(SETTLE_MS, () => {
       const [slice] = listSlices(this.#world, toKey(name))
-      const replica = this.#fleet.replicas.find(({ activator }) => activator.address === slice?.address)
-      if (replica === undefined || replica.process.stalled.all > this.#loop.elapsedMs) return !slice && hasPod()
+      const atAddress = this.#fleet.replicas.filter(({ activator }) => activator.address === slice?.address)
+      const replica = atAddress.find(({ activator }) => activator.listening.has(slice!.port))
+      if (replica === undefined || replica.process.frozenUntil > this.#loop.elapsedMs) return !slice && hasPod()
       const held = replica.activator.listening.get(slice!.port)
       held?.recordRequest('browser')
       return held?.getMode() === 'awake' && held.listBackends().length > 0
@@ -133,6 +134,10 @@ export class Simulation implements SimulatedSystem {
     this.#world.busyShares.set(name, busyShare)
     await this.#loop.run(SETTLE_MS)
     this.#loop.elapsedMs += 35 * 60_000
+  }
+
+  inject(fault: Fault, name: Name): void {
+    this.#fleet.inject(fault, name)
   }
 
   async setStuck(name: Name, isStuck: boolean): Promise<void> {

@@ -2,6 +2,7 @@
 import { EventEmitter } from 'node:events'
 import { REVISION_BUMP } from '../../../src/cluster/storage/revision-check.ts'
 import type { KubeObject } from '../../../src/machinery/object.ts'
+import type { WorkerKind } from '../../../src/manager/replicas/coordinator.ts'
 import { annotations, identityOf } from '../../../src/syncer/identity.ts'
 import type { Model } from '../model.ts'
 import { isDataKey, type Name } from '../system.ts'
@@ -38,6 +39,7 @@ export class World {
     class: []
     config: []
     registry: []
+    placement: [name: Name]
   }>().setMaxListeners(0)
   /** The registry as the list of its changes. */
   readonly registryLog: (readonly [key: string, value: string | undefined])[] = []
@@ -61,6 +63,10 @@ export class World {
   readonly exposed = new Set<string>()
   /** By cluster name. @default 0 */
   readonly busyShares = new Map<string, number>()
+  /** The kind of worker that the supervisors should give a cluster that is not quarantined. @default 'shared' */
+  readonly placements = new Map<Name, WorkerKind>()
+  /** What listens on each `ADDRESS:PORT` of an activator. The workers of a manager share its address. */
+  readonly listeners = new Map<string, { readonly isDead: boolean }>()
   readonly configs = new Set<string>()
   class = { metadata: { name: '', uid: 'class', generation: 0 }, spec: {} }
   /** The error of the managers' wall clocks. */
