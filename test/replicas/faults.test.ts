@@ -9,7 +9,8 @@ import { resources } from '../../src/client/resources.ts'
 import { eventually } from '../support/eventually.ts'
 import { running, web, type AuditEvent } from '../support/managers.ts'
 import { PostgresServer, query, skipWithoutPostgres } from '../support/postgres.ts'
-import { ReplicaSet, type ReplicaProcess } from '../support/replicas.ts'
+import { freeze, listTree } from '../support/process-tree.ts'
+import { PROCESSES, ReplicaSet, type ReplicaProcess } from '../support/replicas.ts'
 import { end } from '../support/tenantry.ts'
 import { checkHistory } from './linearizability.ts'
 import { Register } from './register.ts'
@@ -20,6 +21,7 @@ const ROUNDS = Number(process.env['TENANTRY_FAULT_ROUNDS'] ?? 2)
 const SEED = readSeed(1, 'TENANTRY_FAULT_SEED')
 /** A busy machine needs a longer one, or the replicas evict each other without a fault. */
 const LEASE_SECONDS = Number(process.env['TENANTRY_FAULT_LEASE_SECONDS'] ?? 6)
+const FLAGS = `--lease-duration ${LEASE_SECONDS} --processes ${PROCESSES}`
 const NUMBERS = [2, 3, 4]
 const ADDRESSES = NUMBERS.map((n) => `127.0.0.${n}`)
 const SETTINGS = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { count: '0' } }
@@ -44,7 +46,8 @@ const stopWith =
 const FAULTS = {
   kill: stopWith('SIGKILL'),
   terminate: stopWith('SIGTERM'),
-  freeze: ({ child }) => (child.kill('SIGSTOP'), () => child.kill('SIGCONT')),
+  // test/workers/faults.test.ts hits single processes.
+  freeze: ({ child }) => freeze(listTree(child.pid!)),
   // The host has no fence, so its path loses what it held back. The database's path delivers it late.
   'cut from the host': ({ toHost }) => (toHost.cut(), () => toHost.heal(false)),
   'cut from the database': ({ toDatabase }) => (toDatabase.cut(), () => toDatabase.heal()),
@@ -167,7 +170,7 @@ describe('three replicas under faults', { skip: skipWithoutPostgres() }, () => {
   after(() => server[Symbol.asyncDispose]())
 
   async function createWorld(cleanup: AsyncDisposableStack, removedSql?: string): Promise<World> {
-    const world = new World(server, cleanup.use(await ReplicaSet.create(server, `--lease-duration ${LEASE_SECONDS}`)))
+    const world = new World(server, cleanup.use(await ReplicaSet.create(server, FLAGS)))
     world.set.removedCondition = removedSql
     await world.start(cleanup)
     return world

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { ClientGoLoad, skipWithoutClientGo } from '../support/client-go-load.ts'
 import { eventually } from '../support/eventually.ts'
 import { PostgresServer, skipWithoutPostgres } from '../support/postgres.ts'
-import { haveEqualShares, ReplicaSet } from '../support/replicas.ts'
+import { haveEqualShares, PROCESSES, ReplicaSet } from '../support/replicas.ts'
 import { end } from '../support/tenantry.ts'
 import { checkPromisedTime } from '../support/promised-times.ts'
 
@@ -44,7 +44,7 @@ describe('a rolling restart of two replicas', { skip: skipWithoutPostgres() || s
   it('fails no request of client-go, and costs no controller its lease', async (t) => {
     await using cleanup = new AsyncDisposableStack()
     // A long Lease keeps a busy machine from causing an unplanned takeover.
-    const set = cleanup.use(await ReplicaSet.create(server, '--lease-duration 60'))
+    const set = cleanup.use(await ReplicaSet.create(server, `--lease-duration 60 --processes ${PROCESSES}`))
     await Promise.all(NUMBERS.map((n) => set.start(n)))
     await set.balanced(2)
     const loads = await Promise.all(
@@ -88,7 +88,7 @@ describe('a rolling restart of two replicas', { skip: skipWithoutPostgres() || s
   })
 
   it('serves a connection that waits at the leaving replica for a slow successor, and logs the delay', async () => {
-    await using set = await ReplicaSet.create(server, '--lease-duration 120')
+    await using set = await ReplicaSet.create(server, `--lease-duration 120 --processes ${PROCESSES}`)
     const [leaving, successor] = await Promise.all([set.start(2), set.start(3)])
     await set.balanced(2)
     const name = await set.findName(leaving.address, 'tenant')

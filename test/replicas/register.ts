@@ -19,12 +19,18 @@ export class Register implements AsyncDisposable {
   acknowledged = 0
   isWriting = true
   readonly #connection
+  readonly #pauseMs: number
   readonly #sessions = new Map<string, ClientHttp2Session>()
   readonly #workers: Promise<void>[]
+  /** See {@link reconnect}. */
+  readonly #earlier = new Set<ClientHttp2Session>()
+  #writers = new AbortController()
   #tokens = 0
   #isStopped = false
 
-  constructor(kubeconfig: string, addresses: readonly string[]) {
+  /** @param pauseMs between two writes through one address. Reads pause twice as long. */
+  constructor(kubeconfig: string, addresses: readonly string[], pauseMs = 100) {
+    this.#pauseMs = pauseMs
     this.#connection = parseKubeconfig(kubeconfig)
     this.#workers = addresses.flatMap((address) => [this.#keepWriting(address), this.#keepReading(address)])
   }
@@ -35,9 +41,23 @@ export class Register implements AsyncDisposable {
     this.history.push({ type: 'read', outcome: 'ok', via, start, end: performance.now(), ...value })
   }
 
-  async #read(via: string): Promise<Counter | undefined> {
+  /** Continues on new connections, as a new client would. The earlier ones still get reads for a while. */
+  reconnect(): void {
+    for (const [via, session] of this.#sessions) {
+      this.#earlier.add(session)
+      const endsAt = performance.now() + REQUEST_TIMEOUT_MS
+      const isOver = () => session.closed || session.destroyed || performance.now() > endsAt
+      void this.#keepReading(via, () => (isOver() ? undefined : session)).then(() => session.close())
+      session.once('close', () => this.#earlier.delete(session))
+    }
+    this.#sessions.clear()
+    this.#writers.abort()
+    this.#writers = new AbortController()
+  }
+
+  async #read(via: string, session: ClientHttp2Session, signal?: AbortSignal): Promise<Counter | undefined> {
     const start = performance.now()
-    const { status, body } = await this.#send(via, 'GET')
+    const { status, body } = await this.#send(session, signal)
     if (status !== 200) return undefined
     const object = JSON.parse(body)
     this.recordRead(via, start, object)
@@ -45,23 +65,29 @@ export class Register implements AsyncDisposable {
   }
 
   /** Reads do not wait for each other, so a frozen replica gets requests that began after its successor's writes. */
-  async #keepReading(via: string): Promise<void> {
+  async #keepReading(
+    via: string,
+    getSession = (): ClientHttp2Session | undefined => this.#getSession(via),
+  ): Promise<void> {
     const open = new Set<Promise<unknown>>()
-    for (; !this.#isStopped; await delay(200)) {
+    for (; !this.#isStopped; await delay(2 * this.#pauseMs)) {
+      const session = getSession()
+      if (session === undefined) return
       if (open.size >= MAX_OPEN_READS) continue
-      const read: Promise<unknown> = this.#read(via).then(() => open.delete(read))
+      const read: Promise<unknown> = this.#read(via, session).then(() => open.delete(read))
       open.add(read)
     }
   }
 
   async #keepWriting(via: string): Promise<void> {
-    for (; !this.#isStopped; await delay(100)) {
-      const object = this.isWriting ? await this.#read(via) : undefined
+    for (; !this.#isStopped; await delay(this.#pauseMs)) {
+      const object = this.isWriting ? await this.#read(via, this.#getSession(via), this.#writers.signal) : undefined
       if (object === undefined || !this.isWriting) continue
       const [count, token] = [Number(object.data.count ?? 0) + 1, `t${++this.#tokens}`]
       const write = { type: 'write', via, count, token, start: performance.now(), end: Infinity, outcome: 'unknown' }
       this.history.push(write as Operation)
-      const { status } = await this.#send(via, 'PUT', { ...object, data: { count: String(count), token } })
+      const updated = { ...object, data: { count: String(count), token } }
+      const { status } = await this.#send(this.#getSession(via), this.#writers.signal, updated)
       const outcome = status === 200 ? 'ok' : status === 409 || status === 503 ? 'rejected' : 'unknown'
       Object.assign(write, { end: performance.now(), outcome })
       if (outcome === 'ok') this.acknowledged++
@@ -69,12 +95,15 @@ export class Register implements AsyncDisposable {
   }
 
   /** Resolves with the status 0 if no complete response arrives. */
-  #send(address: string, method: string, object?: object): Promise<{ status: number; body: string }> {
+  #send(session: ClientHttp2Session, stop?: AbortSignal, object?: object): Promise<{ status: number; body: string }> {
     return new Promise((resolve) => {
       let [status, body] = [0, '']
-      const headers = { ':method': method, ':path': PATH, 'content-type': 'application/json' }
+      const headers = { ':method': object ? 'PUT' : 'GET', ':path': PATH, 'content-type': 'application/json' }
       const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
-      const stream = this.#getSession(address).request(headers, { endStream: object === undefined, signal })
+      const stream = session.request(headers, { endStream: object === undefined, signal })
+      const abort = () => stream.destroy(new Error('the writer has reconnected'))
+      stop?.addEventListener('abort', abort)
+      stream.once('close', () => stop?.removeEventListener('abort', abort))
       stream.on('response', (response) => (status = response[':status']!))
       stream.setEncoding('utf8').on('data', (piece) => (body += piece))
       stream.on('error', () => undefined)
@@ -99,7 +128,7 @@ export class Register implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isStopped = true
-    for (const session of this.#sessions.values()) session.destroy()
+    for (const session of [...this.#sessions.values(), ...this.#earlier]) session.destroy()
     await Promise.all(this.#workers)
     for (const session of this.#sessions.values()) session.destroy()
   }

@@ -13,6 +13,9 @@ import { at, ManagedHost } from './managers.ts'
 import { query, withPort, type PostgresServer } from './postgres.ts'
 import { end, Tenantry } from './tenantry.ts'
 
+/** For the tests that run replicas as an installation does. TENANTRY_PROCESSES=1 runs them without workers. */
+export const PROCESSES = Number(process.env['TENANTRY_PROCESSES'] ?? 2)
+
 /** A network path to a local port. While it is cut, it holds all bytes back, and it delivers them late when it heals. */
 export class NetworkPath implements Disposable {
   readonly #server
