@@ -33,6 +33,8 @@ export interface Scene {
 export interface SceneInput {
   readonly name: string
   readonly growTo: (bytes: number) => Input
+  /** Returns the inputs to try if the server rejects this one. A limit on one of two places leaves a product below that limit. */
+  readonly listShorter?: () => SceneInput[]
 }
 
 /** The round trip through JSON separates what YAML's aliases share. */
@@ -45,6 +47,8 @@ const OBJECT_BYTES = 2000
 const WATCH_BYTES = 600
 /** A place inside another one that grows gets this share of the length, because the two multiply. */
 const INNER_SHARE = 1 / 32
+/** Several hundred items, which most limits on a count allow. */
+const SHORT_BYTES = 12_000
 /** Fewer than the streams that the server allows on one connection. */
 const WATCHES_PER_CONNECTION = 100
 /** The pool for watches bounds them, and not the length of their queries. */
@@ -100,11 +104,14 @@ const OPERATORS: Operators = {
 
 const contains = (outer: Growth, inner: Growth): boolean => outer.path.every((key, i) => key === inner.path[i])
 
+const isLengthening = ({ operator }: Growth): boolean => !(operator in NUMBER_OPERATORS)
+
 /** @param growths outermost first */
-function growParts(parts, growths: readonly Growth[], bytes: number) {
-  const shareOf = (i) =>
-    i > 0 && contains(growths[0], growths[i]) && !(growths[i].operator in NUMBER_OPERATORS) ? INNER_SHARE : 1
-  return growths.reduceRight((value, growth, i) => grow(value, growth, bytes * shareOf(i), OPERATORS), parts)
+function growParts(parts, growths: readonly Growth[], bytes: number, short?: Growth) {
+  return growths.reduceRight((value, growth, i) => {
+    const isInner = i > 0 && contains(growths[0], growth) && isLengthening(growth)
+    return grow(value, growth, growth === short ? SHORT_BYTES : isInner ? bytes * INNER_SHARE : bytes, OPERATORS)
+  }, parts)
 }
 
 /** Opens watches in one step, until the server rejects one. They stay open until the input has run. */
@@ -147,8 +154,9 @@ async function runScene(trial: Trial, { spec }: Scene, parts): Promise<void> {
   })
 }
 
-export function buildSceneInput(scene: Scene, growths: readonly Growth[], engine: Engine): SceneInput {
-  const places = growths.map(({ operator, path }) => `${operator} ${path.join('.')}`).join(', ')
+/** @param short the growth that keeps a short length */
+export function buildSceneInput(scene: Scene, growths: readonly Growth[], engine: Engine, short?: Growth): SceneInput {
+  const places = growths.map((one) => `${one.operator} ${one.path.join('.')}${one === short ? ' a little' : ''}`).join(', ')
   const scenario = {
     name: scene.name,
     followCpuMs: FOLLOW_CPU_MS,
@@ -165,8 +173,10 @@ export function buildSceneInput(scene: Scene, growths: readonly Growth[], engine
       engine,
       encoding: 'json',
       createRandom: () => new Random(SEED),
-      buildParts: () => growParts(scene.parts, growths, bytes),
+      buildParts: () => growParts(scene.parts, growths, bytes, short),
     }),
+    listShorter: () =>
+      growths.length < 2 || short ? [] : growths.filter(isLengthening).map((one) => buildSceneInput(scene, growths, engine, one)),
   }
 }
 

@@ -11,7 +11,7 @@ import { test } from 'node:test'
 import { Random } from '../server/fuzz/random.ts'
 import { ENGINES, SEED } from './inputs.ts'
 import { buildSceneInput, listPairs, listSingles, sample, SCENES } from './scene-inputs.ts'
-import { formatResult, hasFailed, LADDER_BYTES, searchScenes } from './search.ts'
+import { formatResult, hasFailed, LADDER_BYTES, listRejections, searchScenes } from './search.ts'
 
 const [COUNT, LADDER] =
   process.env['TENANTRY_AMPLIFICATION_SCENES'] === 'all'
@@ -22,9 +22,7 @@ const SELECTED = new RegExp(process.env['TENANTRY_AMPLIFICATION_INPUTS'] ?? '')
 // Every growth of a rejected scene would pass without having reached a controller.
 test('the API server accepts every scene without a growth', async () => {
   const results = await Array.fromAsync(searchScenes(SCENES.map((scene) => buildSceneInput(scene, [], 'packed'))))
-  const rejections = results.flatMap(({ input, steps }) =>
-    steps.filter(({ outcome }) => /^[045]/.test(outcome)).map(({ outcome }) => `${input.name}: ${outcome}`),
-  )
+  const rejections = results.flatMap((result) => listRejections(result).map((one) => `${result.input.name}: ${one}`))
   assert.deepEqual([...rejections, ...results.filter(hasFailed).map(formatResult)], [])
 })
 

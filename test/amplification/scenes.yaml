@@ -312,7 +312,7 @@ parts:
 ---
 name: Ingress
 parts:
-  service: { apiVersion: v1, kind: Service, metadata: { name: service-0 }, spec: { ports: [{ port: 1000 }] } }
+  service: { apiVersion: v1, kind: Service, metadata: { name: service-0 }, spec: { ports: [{ name: p-0, port: 1000 }] } }
   ingress:
     apiVersion: networking.k8s.io/v1
     kind: Ingress

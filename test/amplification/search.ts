@@ -26,6 +26,9 @@ export interface Result {
 
 export const hasFailed = ({ steps }: Result): boolean => steps.some((step) => findShare(step) > 1)
 
+/** Returns the outcomes of the steps that got an error status or no response. */
+export const listRejections = ({ steps }: Result): string[] => steps.map(({ outcome }) => outcome).filter((outcome) => /^[045]/.test(outcome))
+
 /** Describes the most expensive step. */
 export function formatResult({ input, steps }: Result): string {
   const worst = steps.reduce((a, b) => (findShare(b) > findShare(a) ? b : a))
@@ -72,21 +75,23 @@ function isPromising(results: readonly Result[], ladder: readonly number[]): boo
  * @param ladder the lengths. The product of two costs may be too small to notice at the first of the default ones.
  */
 export async function* searchScenes(
-  inputs: readonly SceneInput[],
+  given: readonly SceneInput[],
   options: SubjectOptions = {},
   ladder = LADDER_BYTES,
 ): AsyncGenerator<Result> {
+  const inputs = [...given]
   for (let next = 0; next < inputs.length;) {
     await using subject = await Subject.start({ ...options, managerFlags: SCENE_FLAGS })
     assert.ok(subject.isAlive, 'the manager has not started')
     while (next < inputs.length && subject.isAlive) {
-      const { growTo } = inputs[next++]
+      const { growTo, listShorter } = inputs[next++]
       const results: Result[] = []
       for (const input of ladder.map(growTo)) {
         results.push({ input, steps: await new Trial(subject, input, allowQueuedWork).run() })
         process.emit('test:progress')
         if (hasFailed(results.at(-1)) || !isPromising(results, ladder)) break
       }
+      if (listShorter !== undefined && listRejections(results[0]).length > 0) inputs.splice(next, 0, ...listShorter())
       yield results.reduce((a, b) => (findWorstShare(b) > findWorstShare(a) ? b : a))
       if (hasFailed(results.at(-1))) break
     }
