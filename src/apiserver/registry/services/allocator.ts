@@ -11,7 +11,7 @@ import type { Pools, Reservation } from './draft.ts'
 import { AllocationDraft } from './draft.ts'
 import { setFamilies } from './families.ts'
 import type { ServiceSpec } from './spec.ts'
-import { hasIps, ipsOf, nodePortsOf, specOf, usesPorts } from './spec.ts'
+import { hasIps, indexNodePorts, ipsOf, nodePortsOf, specOf, usesPorts } from './spec.ts'
 
 export interface ServiceAllocator {
   /** Fills in clusterIP(s), families and node ports. @throws StatusError 422, 500 when a range is full */
@@ -159,11 +159,10 @@ function updatePorts(d: AllocationDraft, spec: ServiceSpec, before: ServiceSpec)
 /** A port without a nodePort in the update keeps its current one. */
 function keepPorts(spec: ServiceSpec, before: ServiceSpec): void {
   const used = nodePortsOf(spec)
+  const findNodePort = indexNodePorts(before)
   for (const port of spec.ports ?? []) {
     if ((port.nodePort ?? 0) !== 0) continue
-    const same = (before.ports ?? []).find(
-      (p) => p.port === port.port && (p.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
-    )
-    if (same?.nodePort !== undefined && !used.has(same.nodePort)) port.nodePort = same.nodePort
+    const nodePort = findNodePort(port)
+    if (nodePort !== undefined && !used.has(nodePort)) port.nodePort = nodePort
   }
 }

@@ -141,3 +141,20 @@ test('the syncer writes host allocations without calling the host', async () => 
   for (const [field, value] of Object.entries(given)) assert.deepEqual(now['spec'][field], value)
   assert.equal(requests.length, 1)
 })
+
+test("the host's node ports are matched with the ports of a Service in linear time", async () => {
+  const ports = Array.from({ length: 200 }, (_, i) => ({ name: `p${i}`, port: 1000 + i, protocol: 'TCP' }))
+  let reads = 0
+  const given = ports.map(
+    (port, i) => new Proxy({ ...port, nodePort: 30_000 + i }, { get: (...read) => (reads++, Reflect.get(...read)) }),
+  )
+  const spec = { clusterIP: '172.30.0.9', clusterIPs: ['172.30.0.9'], ipFamilies: ['IPv4'], ports: given.toReversed() }
+  const serviceHost: ServiceHost = { allocate: async () => ({ spec, warnings: [], end() {} }) }
+  const cluster = await testCluster({ serviceHost, serviceCidr: '172.30.0.0/16' })
+  const service = await cluster.create('v1/services', {
+    metadata: { name: 'many', namespace: 'default' },
+    spec: { type: 'NodePort', ports },
+  })
+  assert.equal(service['spec'].ports[7].nodePort, 30_007)
+  assert.ok(reads < 20 * ports.length, `${reads} reads`)
+})

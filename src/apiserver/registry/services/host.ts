@@ -21,7 +21,7 @@ import { isClusterDnsService } from './cluster-dns.ts'
 import type { Reservation } from './draft.ts'
 import { mirrorsHostService } from './host-service.ts'
 import type { ServiceSpec } from './spec.ts'
-import { hasIps, ipsOf, isHeadless, nodePortsOf, specOf, usesPorts } from './spec.ts'
+import { hasIps, indexNodePorts, ipsOf, isHeadless, nodePortsOf, specOf, usesPorts } from './spec.ts'
 
 /** A Service that is about to be written. */
 export interface RequestedService {
@@ -124,9 +124,10 @@ class HostReservation implements Reservation {
 
 function take(spec: ServiceSpec, given: ServiceSpec): void {
   for (const field of GIVEN) if (given[field] !== undefined) Object.assign(spec, { [field]: given[field] })
+  const findNodePort = indexNodePorts(given)
   for (const port of spec.ports ?? []) {
-    const same = given.ports?.find((p) => p.port === port.port && (p.protocol ?? 'TCP') === (port.protocol ?? 'TCP'))
-    if (same?.nodePort !== undefined) port.nodePort = same.nodePort
+    const nodePort = findNodePort(port)
+    if (nodePort !== undefined) port.nodePort = nodePort
   }
 }
 

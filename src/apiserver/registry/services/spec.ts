@@ -24,3 +24,13 @@ export function nodePortsOf(spec: ServiceSpec): Set<number> {
   if (spec.healthCheckNodePort !== undefined && spec.healthCheckNodePort !== 0) out.add(spec.healthCheckNodePort)
   return out
 }
+
+type ServicePort = NonNullable<ServiceSpec['ports']>[number]
+
+/** Returns a lookup of the node port that a spec has for the same port and protocol. A Service may have 40,000 ports. */
+export function indexNodePorts(spec: ServiceSpec): (port: ServicePort) => number | undefined {
+  const toKey = ({ port, protocol = 'TCP' }: ServicePort): string => `${port}/${protocol}`
+  const withNodePort = (spec.ports ?? []).filter(({ nodePort }) => nodePort !== undefined)
+  const nodePorts = new Map(withNodePort.map((port) => [toKey(port), port.nodePort]))
+  return (port) => (nodePorts.size === 0 ? undefined : nodePorts.get(toKey(port)))
+}
