@@ -38,7 +38,7 @@ export function formatResult({ input, steps }: Result): string {
 
 export async function* search(inputs: readonly Input[]): AsyncGenerator<Result> {
   for (let next = 0; next < inputs.length;) {
-    await using subject = await Subject.start()
+    await using subject = await Subject.start({ managerFlags: ['--processes', '1'] })
     while (next < inputs.length && subject.isAlive) {
       const input = inputs[next++]
       const result = { input, steps: await new Trial(subject, input, allowMultiple).run() }
@@ -53,7 +53,7 @@ export async function* search(inputs: readonly Input[]): AsyncGenerator<Result> 
 export const LADDER_BYTES = [1, 4, 8, 16].map((factor) => factor * SMALL_BYTES)
 /** Garbage collection and compilation alone cause smaller shares. */
 const NOTABLE_SHARES: Partial<Cost> = { bytes: 0.3, blockMs: 0.04 }
-/** The pools for requests and watches follow the limit, and the syncer copies only Ingresses of an allowed class. */
+/** The pools for requests and watches follow the limit, which also keeps the manager in one process. The syncer copies only Ingresses of an allowed class. */
 const SCENE_FLAGS = ['--memory-limit', '1Gi', '--rules', '{ingressClasses: [public]}']
 
 const findWorstShare = ({ steps }: Result): number => Math.max(...steps.map(findShare))
