@@ -53,6 +53,8 @@ const SHORT_BYTES = 12_000
 const WATCHES_PER_CONNECTION = 100
 /** The pool for watches bounds them, and not the length of their queries. */
 const WATCH_CREDIT_BYTES = MIB
+/** Controllers may fill the store, for example with a claim for each entry of a pod. That data is not amplification in memory. */
+const STORE_LIMIT = '32Mi'
 const FOLLOW_CPU_MS = 1500
 
 /** The serial numbers of a scene: a suffix such as that of `name-0`, the end of a pod IP, and a number from 1000 on. */
@@ -134,7 +136,7 @@ function holdWatches(trial: Trial, watches): Promise<void> {
 async function runScene(trial: Trial, { spec }: Scene, parts): Promise<void> {
   const groups = Object.values(parts).map((part) => [part].flat())
   const pods = POD_QUOTA + groups.flat().filter(({ kind }) => kind === 'Pod').length
-  const session = await trial.connect(spec, pods)
+  const session = await trial.connect({ storeLimit: STORE_LIMIT, ...spec }, pods)
   const created = []
   for (const group of groups) {
     await (isWatch(group[0]) ? holdWatches(trial, group) : trial.createAll(group))
@@ -156,7 +158,9 @@ async function runScene(trial: Trial, { spec }: Scene, parts): Promise<void> {
 
 /** @param short the growth that keeps a short length */
 export function buildSceneInput(scene: Scene, growths: readonly Growth[], engine: Engine, short?: Growth): SceneInput {
-  const places = growths.map((one) => `${one.operator} ${one.path.join('.')}${one === short ? ' a little' : ''}`).join(', ')
+  const places = growths
+    .map((one) => `${one.operator} ${one.path.join('.')}${one === short ? ' a little' : ''}`)
+    .join(', ')
   const scenario = {
     name: scene.name,
     followCpuMs: FOLLOW_CPU_MS,
@@ -176,7 +180,9 @@ export function buildSceneInput(scene: Scene, growths: readonly Growth[], engine
       buildParts: () => growParts(scene.parts, growths, bytes, short),
     }),
     listShorter: () =>
-      growths.length < 2 || short ? [] : growths.filter(isLengthening).map((one) => buildSceneInput(scene, growths, engine, one)),
+      growths.length < 2 || short
+        ? []
+        : growths.filter(isLengthening).map((one) => buildSceneInput(scene, growths, engine, one)),
   }
 }
 

@@ -1,5 +1,6 @@
 /** Runs inputs against a manager and reports the steps that cost more than their allowance. */
 import assert from 'node:assert/strict'
+import { MAX_OUTPUT_BYTES } from '../../src/machinery/work-budget.ts'
 import { MemoryCgroup } from '../support/memory-cgroup.ts'
 import { SMALL_BYTES, type Input } from './inputs.ts'
 import type { SceneInput } from './scene-inputs.ts'
@@ -16,8 +17,11 @@ const allowMultiple: Allowance = (requestBytes, storedBytes) => ({
   blockMs: MAX_BLOCK_MS,
 })
 
-/** Many objects may cause much work, because it is queued fairly. It must not block or fill the manager. */
-const allowQueuedWork: Allowance = (...sizes) => ({ ...allowMultiple(...sizes), cpuMs: 120_000 })
+/** Controllers may do much work, because it is queued fairly, and may write what their budget allows. */
+const allowQueuedWork: Allowance = (...sizes) => {
+  const { bytes, blockMs } = allowMultiple(...sizes)
+  return { bytes: bytes + MAX_OUTPUT_BYTES, cpuMs: 120_000, blockMs }
+}
 
 export interface Result {
   readonly input: Input
@@ -27,7 +31,8 @@ export interface Result {
 export const hasFailed = ({ steps }: Result): boolean => steps.some((step) => findShare(step) > 1)
 
 /** Returns the outcomes of the steps that got an error status or no response. */
-export const listRejections = ({ steps }: Result): string[] => steps.map(({ outcome }) => outcome).filter((outcome) => /^[045]/.test(outcome))
+export const listRejections = ({ steps }: Result): string[] =>
+  steps.map(({ outcome }) => outcome).filter((outcome) => /^[045]/.test(outcome))
 
 /** Describes the most expensive step. */
 export function formatResult({ input, steps }: Result): string {

@@ -115,7 +115,7 @@ export class Trial {
     if (!this.subject.isAlive || findShare(step) > 1) throw new ExceededError()
   }
 
-  async connect(spec: { nodes?: string } = {}, pods = POD_QUOTA): Promise<Session> {
+  async connect(spec: { nodes?: string; storeLimit?: string } = {}, pods = POD_QUOTA): Promise<Session> {
     if (this.#session !== undefined) return this.#session
     const quota = spec.nodes !== 'own' && { isolation: { quota: { pods } } }
     await this.subject.host.create(this.name, { spec: { engine: this.input.engine, ...quota, ...spec } })
