@@ -50,6 +50,7 @@ type Wire<T extends Page> = Omit<T, 'rows'> & { readonly rows: WireBytes }
 interface WireCommitted {
   readonly opened: readonly Wire<Opened>[]
   readonly rejected: readonly (readonly [number, WireError])[]
+  readonly problem?: WireError
 }
 
 interface Request {
@@ -80,19 +81,21 @@ function encodeError(error: unknown): WireError {
     : { code: 'failed', message: String(error) }
 }
 
-function encodeCommitted(port: MessagePort, { opened, rejected = new Map() }: Committed): WireCommitted {
+function encodeCommitted(port: MessagePort, { opened, rejected = new Map(), problem }: Committed): WireCommitted {
   return {
     opened: opened.map((one) => ({ ...one, rows: encode(port, one.rows) })),
     rejected: [...rejected].map(([number, error]) => [number, encodeError(error)]),
+    ...(problem && { problem: encodeError(problem) }),
   }
 }
 
 function decodeCommitted(result: unknown): Committed {
-  const { opened, rejected } = result as WireCommitted
+  const { opened, rejected, problem } = result as WireCommitted
   const errors = rejected.map(([number, { code, message }]) => [number, new StoreError(code, message)] as const)
   return {
     opened: opened.map((one) => ({ ...one, rows: decode(one.rows) })),
     ...(errors.length > 0 && { rejected: new Map(errors) }),
+    ...(problem && { problem: new StoreError(problem.code, problem.message) }),
   }
 }
 
