@@ -209,7 +209,7 @@ export class Supervisor {
   }
 
   #launch(slot: WorkerSlot, reports: StartReports): WorkerProcess {
-    const { program, dataDir, clock, workerSettings: settings } = this.#options
+    const { program, dataDir, clock, log, workerSettings: settings } = this.#options
     const { coordinator } = this
     const worker = new WorkerProcess(slot.name, program, clock)
     // A frozen worker would not notice that its supervisor is killed, and its dedicated control planes would serve outdated
@@ -218,11 +218,15 @@ export class Supervisor {
     const backend = this.#broker.connect(({ message }) => worker.kill(`was killed, because ${message}`))
     serveBackend(backend, worker.link)
     worker.link.serve<SupervisorCalls>({ ...reports, ...this.#createCalls(slot, worker) })
-    void worker.exited.then(() => {
-      watcher[Symbol.dispose]()
-      removePartialUploads(join(dataDir, INCOMING_DIRECTORY), worker.pid)
-      return backend.close()
-    })
+    worker.exited
+      .then(async () => {
+        watcher[Symbol.dispose]()
+        await backend.close()
+        removePartialUploads(join(dataDir, INCOMING_DIRECTORY), worker.pid)
+      })
+      .catch((error: unknown) =>
+        log.warn(`cannot remove the partial uploads of worker ${slot.name}`, { error: String(error) }),
+      )
     this.#metrics.follow(worker)
     const { namespace, leaseDurationMs } = coordinator.leadership
     worker.link.notify('start', {
