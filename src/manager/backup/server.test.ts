@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
+import { request } from 'node:http'
 import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { setTimeout as delay } from 'node:timers/promises'
 import { silentLog } from '../../cluster/log.ts'
 import { BackupServer, sha256Hex } from './server.ts'
 
@@ -49,3 +52,23 @@ for (const [kind, wrap] of [
     await closed.promise
   })
 }
+
+for (const [verb, method] of [
+  ['backup', 'GET'],
+  ['restore', 'PUT'],
+] as const)
+  test(`BackupServer disconnects the stalled ${verb} of one cluster only`, { timeout: 30_000 }, async (t) => {
+    const server = new BackupServer({ log: silentLog })
+    t.after(() => server.close())
+    for (const cluster of ['teams/red', 'teams/blue']) {
+      const file = new Readable({ read() {} })
+      const transfer = { verb, of: cluster, async authorize() {}, download: async () => file, upload: buffer }
+      const { port } = await server.expect(sha256Hex(cluster), transfer, '')
+      const client = request({ host: '127.0.0.1', port, method, headers: { authorization: `Bearer ${cluster}` } })
+      client.on('error', () => undefined).flushHeaders()
+    }
+    while (server.listRunning().length < 2) await delay(5, undefined, { signal: t.signal })
+    server.disconnect('teams/red')
+    while (server.listRunning().length === 2) await delay(5, undefined, { signal: t.signal })
+    assert.deepEqual(server.listRunning(), ['teams/blue'])
+  })

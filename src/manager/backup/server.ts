@@ -90,7 +90,7 @@ export class BackupServer {
   readonly #expected = new Map<string, ExpectedTransfer>()
   #server: Promise<Server> | undefined
   #closing: NodeJS.Timeout | undefined
-  readonly #running = new Set<{ readonly of: string | undefined }>()
+  readonly #running = new Set<{ readonly of: string | undefined; readonly request: IncomingMessage }>()
 
   constructor(options: BackupServerOptions) {
     this.#options = options
@@ -108,6 +108,12 @@ export class BackupServer {
   /** Stops expecting clients for a virtual cluster. */
   cancel(cluster: string): void {
     for (const [hash, { of }] of this.#expected) if (of === cluster) this.#expected.delete(hash)
+  }
+
+  /** Disconnects the clients that still send or receive a file of a virtual cluster. A whole upload gets its response. */
+  disconnect(cluster: string): void {
+    for (const { of, request } of this.#running)
+      if (of === cluster && (request.method === 'GET' || !request.complete)) request.socket.destroy()
   }
 
   async expect(hash: string, transfer: ExpectedTransfer, kubeconfigHash: string): Promise<BackupEndpoint> {
@@ -155,7 +161,7 @@ export class BackupServer {
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [, token = ''] = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '') ?? []
     const transfer = this.#expected.get(sha256Hex(token))
-    const running = { of: transfer?.of }
+    const running = { of: transfer?.of, request }
     this.#running.add(running)
     try {
       if (transfer === undefined || request.method !== (transfer.verb === 'backup' ? 'GET' : 'PUT'))

@@ -236,6 +236,11 @@ export class Transfers {
     this.#server.cancel(cluster)
   }
 
+  /** See `BackupServer.disconnect`. */
+  disconnect(cluster: string): void {
+    this.#server.disconnect(cluster)
+  }
+
   /** Ends the transfers of a state that a quarantine forbids. */
   enforceQuarantine(id: StateId, level: QuarantineLevel): void {
     for (const transfer of this.#running) {

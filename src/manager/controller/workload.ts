@@ -103,7 +103,9 @@ export class ShardWorkload implements Workload {
       unit === FIRST_SHARD ? this.#options.stopSingletons() : undefined,
     ])
     if (typeof unit === 'string') {
-      // The next worker binds the same ports for DNS and the activator, and reads the directory of uploads only once.
+      // A client that has connected since the check of the pin could stall the release, until the supervisor kills this worker.
+      transfers.disconnect(unit)
+      // The next worker binds the same port for DNS, and reads the directory of uploads when it takes the cluster.
       await Promise.all(leaving.map((runtime) => runtimes.close(runtime)))
       while (transfers.hasClient(unit)) await new Promise<void>((resolve) => clock.after(TRANSFER_POLL_MS, resolve))
     }

@@ -111,6 +111,7 @@ export function createTransfers(process: Process, states: StateRegistry, accepte
     forget,
     reportRestored,
     cancel: () => undefined,
+    disconnect: () => undefined,
     reloadUploads: () => undefined,
     hasClient: () => false,
     unmarkRestored: () => undefined,
