@@ -32,6 +32,6 @@ test(`no step of a sample of grown scenes exceeds its allowance (TENANTRY_SEED=$
   const listQuick = (engine) =>
     SCENES.flatMap((scene) => listPairs(scene, engine)).filter(({ name }) => !name.includes('multiply'))
   const inputs = ENGINES.flatMap((engine) => sample(random, listQuick(engine), 1))
-  const results = await Array.fromAsync(searchScenes(inputs, {}, [SMALL_BYTES]))
+  const results = await Array.fromAsync(searchScenes(inputs, {}, [SMALL_BYTES / 4]))
   assert.deepEqual(results.filter(hasFailed).map(formatResult), [])
 })
