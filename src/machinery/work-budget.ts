@@ -103,7 +103,10 @@ interface Scope {
 const scopes = new AsyncLocalStorage<Scope | undefined>()
 let isEnforced = true
 
-/** For the amplification search, which must find the known faults without the budgets of `runWithBudget` and batches. */
+/**
+ * For the amplification search, which must find the known faults without the budgets of `runWithBudget` and batches.
+ * @internal
+ */
 export function setBudgetsEnforced(value: boolean): void {
   isEnforced = value
 }

@@ -30,7 +30,10 @@ parts:
         metadata: { labels: { app: a } }
         spec: { containers: [{ name: c, image: i }], volumes: [{ name: v-0, emptyDir: {} }] }
       volumeClaimTemplates:
-        - { metadata: { name: d-0 }, spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1.5Gi } } } }
+        - {
+            metadata: { name: d-0 },
+            spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1.5Gi } } },
+          }
 ---
 name: Deployment
 parts:
@@ -79,13 +82,15 @@ parts:
     apiVersion: batch/v1
     kind: Job
     metadata: { name: job-0 }
-    spec: { parallelism: 2, template: &template { spec: { restartPolicy: Never, containers: [{ name: c, image: i }] } } }
+    spec:
+      { parallelism: 2, template: &template { spec: { restartPolicy: Never, containers: [{ name: c, image: i }] } } }
   cronJob:
     apiVersion: batch/v1
     kind: CronJob
     metadata: { name: cron-0 }
     spec: { schedule: '* * * * *', jobTemplate: { spec: { template: *template } } }
-    status: { lastScheduleTime: '1971-01-01T00:00:00Z', active: [{ kind: Job, namespace: default, name: job-0, uid: u-0 }] }
+    status:
+      { lastScheduleTime: '1971-01-01T00:00:00Z', active: [{ kind: Job, namespace: default, name: job-0, uid: u-0 }] }
 ---
 name: DaemonSet
 spec: { nodes: own }
@@ -145,10 +150,12 @@ parts:
     metadata: { name: pod-0, labels: { app: a } }
     spec:
       containers: [{ name: c, image: i }]
-      topologySpreadConstraints: [{ maxSkew: 1, topologyKey: z-0, whenUnsatisfiable: ScheduleAnyway, labelSelector: {} }]
+      topologySpreadConstraints:
+        [{ maxSkew: 1, topologyKey: z-0, whenUnsatisfiable: ScheduleAnyway, labelSelector: {} }]
       affinity:
         podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: zone, labelSelector: { matchLabels: { app: a-0 } } }]
+          requiredDuringSchedulingIgnoredDuringExecution:
+            [{ topologyKey: zone, labelSelector: { matchLabels: { app: a-0 } } }]
 ---
 name: projected volume
 parts:
@@ -176,7 +183,8 @@ parts:
       volumes:
         - name: trust
           projected:
-            sources: [{ clusterTrustBundle: { path: b-0, signerName: example.com/s-0, labelSelector: {}, optional: true } }]
+            sources:
+              [{ clusterTrustBundle: { path: b-0, signerName: example.com/s-0, labelSelector: {}, optional: true } }]
         - name: certificates
           projected:
             sources: [{ podCertificate: { signerName: example.com/s-0, keyType: ED25519, credentialBundlePath: c-0 } }]
@@ -229,13 +237,21 @@ parts:
 ---
 name: variables of a pod
 parts:
-  service: { apiVersion: v1, kind: Service, metadata: { name: service-0 }, spec: { ports: [{ name: p-0, port: 1000 }] } }
+  service:
+    { apiVersion: v1, kind: Service, metadata: { name: service-0 }, spec: { ports: [{ name: p-0, port: 1000 }] } }
   pod:
     apiVersion: v1
     kind: Pod
     metadata: { name: pod-0, labels: { l-0: a } }
     spec:
-      containers: [{ name: c-0, image: i, env: [{ name: e-0, valueFrom: { fieldRef: { fieldPath: "metadata.labels['l-0']" } } }] }]
+      containers:
+        [
+          {
+            name: c-0,
+            image: i,
+            env: [{ name: e-0, valueFrom: { fieldRef: { fieldPath: "metadata.labels['l-0']" } } }],
+          },
+        ]
       volumes: [{ name: v, downwardAPI: { items: [{ path: p-0, fieldRef: { fieldPath: metadata.labels } }] } }]
 ---
 name: affinity of a pod
@@ -312,7 +328,8 @@ parts:
 ---
 name: Ingress
 parts:
-  service: { apiVersion: v1, kind: Service, metadata: { name: service-0 }, spec: { ports: [{ name: p-0, port: 1000 }] } }
+  service:
+    { apiVersion: v1, kind: Service, metadata: { name: service-0 }, spec: { ports: [{ name: p-0, port: 1000 }] } }
   ingress:
     apiVersion: networking.k8s.io/v1
     kind: Ingress
@@ -322,7 +339,11 @@ parts:
       tls: [{ hosts: [h-0.example.com], secretName: s-0 }]
       rules:
         - host: h-0.example.com
-          http: { paths: [{ path: /p-0, pathType: Prefix, backend: { service: { name: service-0, port: { number: 1000 } } } }] }
+          http:
+            {
+              paths:
+                [{ path: /p-0, pathType: Prefix, backend: { service: { name: service-0, port: { number: 1000 } } } }],
+            }
 ---
 name: NetworkPolicy
 parts:
@@ -404,7 +425,12 @@ parts:
   dependent:
     apiVersion: v1
     kind: ConfigMap
-    metadata: { name: map-0, finalizers: [example.com/a], ownerReferences: [{ apiVersion: v1, kind: Secret, name: s-0, uid: u-0 }] }
+    metadata:
+      {
+        name: map-0,
+        finalizers: [example.com/a],
+        ownerReferences: [{ apiVersion: v1, kind: Secret, name: s-0, uid: u-0 }],
+      }
   unknown:
     apiVersion: v1
     kind: ConfigMap
@@ -417,7 +443,11 @@ parts:
     apiVersion: resource.k8s.io/v1
     kind: ResourceClaimTemplate
     metadata: { name: a }
-    spec: { metadata: { annotations: { a-0: a } }, spec: { devices: { requests: [{ name: r, exactly: { deviceClassName: a } }] } } }
+    spec:
+      {
+        metadata: { annotations: { a-0: a } },
+        spec: { devices: { requests: [{ name: r, exactly: { deviceClassName: a } }] } },
+      }
   pod:
     apiVersion: v1
     kind: Pod
@@ -426,5 +456,6 @@ parts:
 ---
 name: watches
 parts:
-  watch: { watch: /api/v1/namespaces/default/configmaps, labelSelector: ['!k-0'], fieldSelector: ['metadata.name!=n-0'] }
+  watch:
+    { watch: /api/v1/namespaces/default/configmaps, labelSelector: ['!k-0'], fieldSelector: ['metadata.name!=n-0'] }
   map: { apiVersion: v1, kind: ConfigMap, metadata: { name: map-0, labels: { l-0: a } }, data: { k-0: a } }
