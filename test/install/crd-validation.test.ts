@@ -73,6 +73,15 @@ for (const [server, start, skip] of [
         await client.patch(virtualclusters, name, { type: 'merge', body: { status } }, { ...at, subresource: 'status' })
       for (const name of ['own', 'inherits'])
         await assert.rejects(client.delete(virtualclusters, name, at), /has deletionProtection/)
+      const request = (name: string, value: string | null) => {
+        const body = { metadata: { annotations: { 'tenantry.dev/transfer': value } } }
+        return client.patch(virtualclusters, name, { type: 'merge', body }, at)
+      }
+      await request('own', 'restore:a')
+      await assert.rejects(request('own', null), /would start empty/)
+      const seen = { type: 'merge', body: { status: { phase: 'Waiting' } } } as const
+      await client.patch(virtualclusters, 'own', seen, { ...at, subresource: 'status' })
+      await request('own', null)
       for (const name of ['overrides', 'plain']) await client.delete(virtualclusters, name, at)
 
       const path = '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/later'

@@ -36,7 +36,7 @@ async function setUp(cleanup: AsyncDisposableStack) {
     lines,
     patch,
     stop,
-    start: async (directory) => void (running = await host.manager(directory)),
+    start: async (directory, options) => void (running = await host.manager(directory, options)),
     waitForReason: (name, reason) =>
       eventually(`${name} has the reason ${reason}`, async () => {
         const { conditions } = (await host.get(name)).status
@@ -112,11 +112,16 @@ test('a cluster that a restore has created waits for its backup after a client h
     await host.create(name, { metadata: { annotations: { ...REQUEST, ...CREATED_BY_RESTORE } } })
     await annotate(name, 'transfer', request)
   }
-  await start('one')
-  // A client of e01c31d0 creates the object with only the request.
+  // A client of e01c31d0 creates the object with only the request, which its failed restores and its backups remove.
+  await host.create('earlier', { metadata: { annotations: REQUEST } })
+  await annotate('earlier', 'transfer', `restore:${'d'.repeat(64)}`)
+  for (const request of [null, `backup:${'c'.repeat(64)}`])
+    await assert.rejects(annotate('earlier', 'transfer', request), /unfinished restore, and would start empty/)
+  // Without the policy, a running manager remembers the request.
+  await start('one', { escalationPolicy: false })
   await host.create('raced', { metadata: { annotations: REQUEST } })
-  await annotate('raced', 'transfer', null)
-  for (const name of ['removed', 'replaced', 'raced']) await waitForReason(name, 'Restoring')
+  await eventually('the request is removed', () => annotate('raced', 'transfer', null))
+  for (const name of ['removed', 'replaced', 'earlier', 'raced']) await waitForReason(name, 'Restoring')
 
   await annotate('removed', 'lost-state', 'discard')
   const { annotations } = (await host.phase('removed', 'Running')).metadata

@@ -256,6 +256,14 @@ spec:
         resources:
           - virtualclusters
       - apiGroups:
+          - tenantry.dev
+        apiVersions:
+          - '*'
+        operations:
+          - UPDATE
+        resources:
+          - virtualclusters
+      - apiGroups:
           - apiextensions.k8s.io
         apiVersions:
           - '*'
@@ -287,14 +295,17 @@ spec:
         resourceNames:
           - {{ .Release.Namespace | toJson }}
   validations:
-    - expression: '!(request.resource.resource == ''virtualclusters'') || dyn(oldObject).?spec.?deletionProtection.orValue(dyn(oldObject).?status.?class.?defaults.?deletionProtection.orValue(false)) != true'
+    - expression: '!(request.resource.resource == ''virtualclusters'') || request.operation != ''DELETE'' || dyn(oldObject).?spec.?deletionProtection.orValue(dyn(oldObject).?status.?class.?defaults.?deletionProtection.orValue(false)) != true'
       message: the virtual cluster has deletionProtection, in its spec or from its class. To delete it, first set spec.deletionProtection to false
       reason: Forbidden
     - expression: request.resource.resource == 'virtualclusters' || request.operation != 'DELETE' || has(dyn(oldObject).metadata.deletionTimestamp) || request.resource.resource != 'namespaces' && !dyn(oldObject).metadata.?annotations[?'tenantry.dev/installation'].hasValue()
       message: the virtual clusters of Tenantry depend on this object. Remove Tenantry first, with "tenantry uninstall" or "helm uninstall"; Helm keeps this policy with the CRD. To proceed anyway, first delete the ValidatingAdmissionPolicyBinding tenantry-deletion
       reason: Forbidden
-    - expression: request.operation != 'UPDATE' || dyn(oldObject).spec.versions[0].?schema.?openAPIV3Schema.?properties.?spec.?properties.orValue({}).all(k, k in dyn(object).spec.versions[0].?schema.?openAPIV3Schema.?properties.?spec.?properties.orValue({}))
+    - expression: request.resource.resource == 'virtualclusters' || request.operation != 'UPDATE' || dyn(oldObject).spec.versions[0].?schema.?openAPIV3Schema.?properties.?spec.?properties.orValue({}).all(k, k in dyn(object).spec.versions[0].?schema.?openAPIV3Schema.?properties.?spec.?properties.orValue({}))
       message: this CRD is of an earlier release, and would erase the newer fields of every VirtualCluster. Keep the current CRD. To proceed anyway, first delete the ValidatingAdmissionPolicyBinding tenantry-deletion
+      reason: Forbidden
+    - expression: '!(request.resource.resource == ''virtualclusters'') || request.operation != ''UPDATE'' || dyn(oldObject).?status.?phase.hasValue() || !dyn(oldObject).metadata.?annotations[?''tenantry.dev/transfer''].orValue('''').startsWith(''restore:'') || (dyn(object).metadata.?annotations[?''tenantry.dev/restored-spec''].hasValue() || dyn(object).metadata.?annotations[?''tenantry.dev/transfer''].orValue('''').startsWith(''restore:''))'
+      message: the virtual cluster is an unfinished restore, and would start empty without its annotation tenantry.dev/transfer. Start the manager and run the restore again, or delete the virtual cluster
       reason: Forbidden
 {{- end }}
 {{- if and .Values.crd.install .Values.escalationPolicy.enabled (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
