@@ -55,6 +55,7 @@ const CLASSES = {
     },
   },
   apart: { defaults: { worker: 'dedicated' } },
+  offline: { defaults: { isolation: { networkPolicy: { publicEgress: { enabled: false } } } } },
   gated: { defaults: { kubernetes: { version: 'v1.36', featureGates: { SomeGate: false } } } },
   pinned: { defaults: { kubernetes: { version: 'v1.36', featureGates: {} } } },
   admins: {
@@ -92,6 +93,9 @@ const CREATIONS: readonly (readonly [spec: object, denied?: string])[] = [
   [{ className: 'apart', worker: 'dedicated' }],
   [{ className: 'apart', worker: 'shared' }, 'worker'],
   [{ className: 'team', worker: 'dedicated' }, 'worker'],
+  [{ className: 'offline', isolation: { quota: QUOTA } }],
+  [{ className: 'offline', isolation: { networkPolicy: { ingress: [], publicEgress: { enabled: false } } } }],
+  [{ className: 'offline', isolation: { networkPolicy: { ingress: [] } } }, 'isolation.networkPolicy'],
   [{ className: 'seeded' }],
   [{ className: 'seeded', init: { charts: [{ name: 'a' }] } }],
   [{ className: 'seeded', init: { charts: [{ name: 'a', credentialsSecret: 'a' }] } }, 'init'],
