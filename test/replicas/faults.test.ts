@@ -82,7 +82,8 @@ class World {
     const { set } = this
     await Promise.all(NUMBERS.map((n) => set.start(n)))
     await set.balanced(NUMBERS.length)
-    for (const name of ['red', 'green', 'blue']) {
+    for (const address of ADDRESSES) {
+      const name = await set.findName(address, 'tenant')
       const { metadata } = await set.host.create(name)
       await set.host.phase(name, 'Running')
       const tenant = await set.connect(name, ADDRESSES[0]!)
