@@ -105,6 +105,8 @@ export const pods: Descriptor<Pod> = {
     if (volumeBlocker !== undefined && host === undefined) return volumeBlocker
     const claimBlocker = findAwaitedClaim(spec, namespace, view, host)
     if (claimBlocker !== undefined) return claimBlocker
+    // Runs before the renaming, because it looks up the sources of `envFrom` in the virtual cluster.
+    const variableWarnings = setVariables(spec, namespace, view)
     renameReferences(
       spec,
       (kind, name) =>
@@ -115,7 +117,6 @@ export const pods: Descriptor<Pod> = {
     projectTokens(pod, spec, view)
     projectTrust(pod, spec, view)
     projectCertificates(pod, spec, view)
-    const variableWarnings = setVariables(spec, namespace, view)
     const dnsWarnings = applyDnsConfig(spec, namespace, view.nameServers, searchDomains, clusterDomains?.[0])
     const annotations = translateDownwardApi(pod, spec, view)
     const topologyWarnings = translateTenantNodeLabels(spec, view.labelledNodes)

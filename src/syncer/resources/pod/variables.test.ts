@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { tenantView, type ViewOptions } from '../../fixture.ts'
+import { tenantPod, tenantView, type ViewOptions } from '../../fixture.ts'
+import { translateToHost } from '../translation.ts'
 import { setVariables } from './variables.ts'
 
 const cache = {
@@ -95,4 +96,13 @@ test('setVariables omits API server variables that the kubelet sets correctly', 
   const ports = ['SERVICE_PORT_HTTPS', 'PORT_443_TCP_PORT'].map((name) => `KUBERNETES_${name}`)
   assert.deepEqual(names(443), always)
   assert.deepEqual(new Set(names(6443)), new Set([...always, ...ports]))
+})
+
+test('the translation of a pod lets envFrom override a Service variable', () => {
+  const view = tenantView({ mode: 'single', linked: [cache], keys: { 'ConfigMap/settings': ['MY_CACHE_PORT'] } })
+  const pod = tenantPod({ containers: [{ name: 'c', envFrom: [{ configMapRef: { name: 'settings' } }] }] })
+  const [{ env, envFrom }] = translateToHost(view, 'Pod', pod).object!['spec'].containers
+  const names = env.map(({ name }) => name)
+  assert.deepEqual([names.includes('MY_CACHE_PORT'), names.includes('MY_CACHE_SERVICE_HOST')], [false, true])
+  assert.notEqual(envFrom[0].configMapRef.name, 'settings')
 })
