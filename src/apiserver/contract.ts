@@ -248,7 +248,12 @@ export interface WatchCall extends ListCall {
 
 /** A watch event. `entry` is shared by all watchers, so encode it once per entry, not per watcher. */
 export type ApiWatchEvent =
-  | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly entry: Entry }
+  | {
+      readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
+      readonly entry: Entry
+      /** Set for a part of the current state that is delivered after the watch has started. */
+      readonly isLateInitial?: boolean
+    }
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string; readonly initialEventsEnd: boolean }
 
 export interface DeleteOptions {

@@ -122,6 +122,10 @@ class Feed {
     if (this.#state !== 'open') return
     this.#queue.push(event)
     if (event.type !== 'BOOKMARK') this.#waiting += event.entry.bytes.length
+    if (event.type === 'ADDED' && event.isLateInitial === true) {
+      this.#initial = true
+      this.#allowed += event.entry.bytes.length
+    }
     // Apply the limit only while blocked on the client. A burst that was not written yet does not make a client slow.
     if (this.#giveUp !== undefined && this.#waiting > this.#allowed) {
       this.#state = 'slow'

@@ -133,3 +133,20 @@ test('bookmarks: every minute and before the deadline, until the watch ends', as
     mock.timers.reset()
   }
 })
+
+test('a watch with a selector reads a large state in several ticks, and sends changes after it', async () => {
+  const cluster = await testCluster()
+  const data = { value: 'x'.repeat(600_000) }
+  for (const name of ['a', 'b', 'c', 'd'])
+    await cluster.create('v1/configmaps', { metadata: { name, namespace: 'default', labels: { x: 'y' } }, data })
+  const query = { sendInitialEvents: true, allowWatchBookmarks: true, resourceVersionMatch: 'NotOlderThan' }
+  const { events, texts, stop } = watching(cluster, { ...query, labelSelector: 'x=y' })
+  assert.deepEqual(texts(), ['ADDED a', 'ADDED b'])
+  await relabel(cluster, 'd', { x: 'z' })
+  while (events.length < 4) await new Promise(setImmediate)
+  assert.deepEqual(
+    events.map((event) => (event.type === 'BOOKMARK' ? event.type : eventText(event))),
+    ['ADDED c', 'ADDED d', 'BOOKMARK', 'DELETED d'],
+  )
+  stop()
+})

@@ -13,8 +13,12 @@ import type { Selection } from './select.ts'
 import { compileSelection } from './select.ts'
 import { createReencoder } from '../stored.ts'
 
+/** A selector decodes about this many bytes of the current state in one event-loop tick. */
+const SELECTED_BYTES_PER_TICK = 1 << 20
+
 /**
- * The current state, if requested, and past events are delivered before this returns.
+ * The current state, if requested, and past events are delivered before this returns, unless a webhook converts them or a
+ * selector has many objects to read.
  * A resourceVersion that cannot be served (410, 504) goes to `onEnd`, so that clients get an ERROR event. After an HTTP
  * error, client-go's RetryWatcher would repeat the request forever.
  * @throws StatusError 400, 422 before any event
@@ -49,10 +53,16 @@ export function watchObjects(
     stop()
     onEnd(error instanceof StatusError ? error : errors.internal(String(error)))
   }
+  /** The deliveries that wait while the current state takes several ticks. */
+  let waiting: (() => void)[] | undefined
+  const afterState = (deliver: () => void): void => {
+    if (waiting !== undefined) waiting.push(deliver)
+    else if (!stopped) deliver()
+  }
   /** Runs `deliver` once its entries are converted, after all earlier events. */
   const deliverInOrder = (entries: readonly (Entry | undefined)[], deliver: () => void): void => {
-    if (line === undefined) deliver()
-    else line.add(entries, () => void (stopped || deliver()))
+    if (line === undefined) afterState(deliver)
+    else line.add(entries, () => afterState(deliver))
   }
   const send = (event: ApiWatchEvent): void => {
     if (!stopped) listener(event)
@@ -66,15 +76,34 @@ export function watchObjects(
   if (!initial && from < range.compacted) return endWith(tooOld(from, range.compacted))
   if (initial) {
     const entries = exactKey === undefined ? range.list(prefix).entries : [range.get(exactKey)]
-    deliverInOrder(entries, () => {
-      for (const entry of entries) {
-        const view = entry === undefined ? undefined : viewEntry(entry, resource)
-        if (view !== undefined && selection.matches(view)) send({ type: 'ADDED', entry: view })
+    const sendState = (first: number): void => {
+      const isLate = first > 0 && { isLateInitial: true }
+      for (let i = first, bytes = 0; i < entries.length; i++) {
+        if (bytes >= SELECTED_BYTES_PER_TICK) {
+          waiting ??= []
+          return void setImmediate(() => continueState(i))
+        }
+        const entry = entries[i]
+        if (entry === undefined) continue
+        if (!selection.empty && line === undefined) bytes += entry.bytes.length
+        const view = viewEntry(entry, resource)
+        if (selection.matches(view)) send({ type: 'ADDED', entry: view, ...isLate })
       }
       if (query.sendInitialEvents === true && query.allowWatchBookmarks === true) {
         send({ type: 'BOOKMARK', resourceVersion: String(from), initialEventsEnd: true })
       }
-    })
+      const later = waiting ?? []
+      waiting = undefined
+      later.forEach(afterState)
+    }
+    const continueState = (first: number): void => {
+      try {
+        if (!stopped) sendState(first)
+      } catch (error) {
+        failed(error)
+      }
+    }
+    deliverInOrder(entries, () => sendState(0))
   }
   const translate = selection.empty ? translateAll : translateSelected
   try {
@@ -83,13 +112,11 @@ export function watchObjects(
         if (stopped || event.revision <= from) return
         const key = event.entry.key
         if (exactKey === undefined ? !key.startsWith(prefix) : key !== exactKey) return
-        if (line !== undefined) {
-          const entries = selection.empty ? [event.entry] : [event.entry, event.previous]
-          line.add(entries, () => {
-            const out = stopped ? undefined : translate(event, resource, selection)
+        if (line !== undefined || waiting !== undefined) {
+          return deliverInOrder(selection.empty ? [event.entry] : [event.entry, event.previous], () => {
+            const out = translate(event, resource, selection)
             if (out !== undefined) listener(out)
           })
-          return
         }
         const out = translate(event, resource, selection)
         if (out !== undefined) listener(out)
