@@ -3,6 +3,7 @@ import { isTerminating } from '../client/errors.ts'
 import type { Client } from '../client/contract.ts'
 import { systemClock, type Clock } from '../client/clock.ts'
 import { createFairQueue } from '../client/fair-queue.ts'
+import { Replays } from '../client/informer/replays.ts'
 import { ActingClient } from '../client/middleware/acting.ts'
 import type { FairQueue, Taken } from '../client/queue.ts'
 import { StoreError } from '../store/error.ts'
@@ -66,6 +67,8 @@ interface Member {
   readonly cluster: EngineCluster
   readonly client: BudgetedClient
   readonly budget: ClusterBudget
+  /** The existing objects that starting controllers have yet to see. */
+  readonly replays: Replays
   /** Aborted when the cluster's controllers stop. */
   readonly signal: AbortSignal
 }
@@ -74,9 +77,12 @@ interface Item {
   readonly member: Member
   readonly controller: Controller
   readonly key: string
-  /** Runs in place of a reconcile: see {@link ControllerContext.search}. */
+  /** Runs in place of a reconcile: a step of a replay, or the fallback of {@link ControllerContext.search}. */
   readonly fallback?: () => void
 }
+
+/** The key of a cluster's replays in the queue. The keys of controllers contain a slash or a space. */
+const REPLAY_KEY = 'replay'
 
 /** Maximum number of failing keys whose last log line is tracked. The oldest is evicted first. */
 const REMEMBERED_FAILURES = 10_000
@@ -129,6 +135,7 @@ export class ControllerEngine {
       cluster,
       client: new BudgetedClient(cluster.client),
       budget: new ClusterBudget(),
+      replays: new Replays(),
       signal: stop.signal,
     }
     const start = (factory: ControllerFactory, old = false): void => {
@@ -181,11 +188,14 @@ export class ControllerEngine {
 
   #start(member: Member, factory: ControllerFactory, old: boolean): void {
     const { cluster, signal } = member
-    let finds = old
+    let finds = false
+    /** A controller must not reconcile before its handlers have seen all existing objects. */
+    let early: Map<string, readonly [key: string, delay: number]> | undefined = new Map()
     const context: ControllerContext = {
       client: new ActingClient(member.client, () => getControllerActor(controller.name)),
       enqueue: (key, delay = 0) => {
         if (signal.aborted) return
+        if (early !== undefined) return void early.set(`${delay}/${key}`, [key, delay])
         const name = `${controller.name}/${key}`
         if (delay > 0) this.#queue.addAfter(cluster.id, name, { member, controller, key }, delay)
         else if (finds) this.#queue.addOld(cluster.id, name, { member, controller, key })
@@ -203,9 +213,26 @@ export class ControllerEngine {
       signal,
     }
     this.#options.onTurn?.(cluster.id)
-    const controller = factory(context)
-    controller.start()
-    finds = false
+    const controller = member.replays.collect(() => factory(context))
+    member.replays.collect(() => controller.start())
+    member.replays.afterAll(() => {
+      const keys = early!
+      early = undefined
+      finds = old
+      for (const [key, delay] of keys.values()) context.enqueue(key, delay)
+      finds = false
+    })
+    this.#continueReplays(member, controller)
+  }
+
+  /** Each step is an item of the queue, so it gets a time slice, and the cluster does not count as idle. */
+  #continueReplays(member: Member, controller: Controller): void {
+    if (member.replays.isDone || member.signal.aborted) return
+    const fallback = (): void => {
+      if (!member.signal.aborted) member.replays.runStep()
+      this.#continueReplays(member, controller)
+    }
+    this.#queue.add(member.cluster.id, REPLAY_KEY, { member, controller, key: REPLAY_KEY, fallback })
   }
 
   /** Each key has a call of its own, because a waiting loop would keep its last cluster in memory. */

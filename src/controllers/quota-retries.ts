@@ -26,9 +26,12 @@ export class QuotaRetries {
     const stops = [
       client.informer(resources.resourcequotas).onEvent(() => this.#retryAll()),
       // The ResourceQuota of the cluster-wide quota is written late, and not at all if the sum is the same again.
-      client.informer(resources.pods).onEvent(({ type }) => {
-        if (type === 'delete') this.#retryAll()
-      }),
+      client.informer(resources.pods).onEvent(
+        ({ type }) => {
+          if (type === 'delete') this.#retryAll()
+        },
+        { existingWith: [] },
+      ),
     ]
     signal.addEventListener('abort', () => stops.forEach((stop) => stop()), { once: true })
   }

@@ -104,11 +104,14 @@ export class ClusterView implements ZoneView {
   #watchPods(): Informer<ZonePod> {
     const pods = this.#client.informer<ZonePod>(resources.pods)
     pods.addIndex(ADDRESS, listPodAddresses)
-    const stop = pods.onEvent((event) => {
-      // Most pod updates do not affect DNS.
-      if (event.type !== 'update' || listPodAddresses(event.object).join() !== listPodAddresses(event.old).join())
-        this.#change()
-    })
+    const stop = pods.onEvent(
+      (event) => {
+        // Most pod updates do not affect DNS.
+        if (event.type !== 'update' || listPodAddresses(event.object).join() !== listPodAddresses(event.old).join())
+          this.#change()
+      },
+      { existingWith: [] },
+    )
     this.#unsubscribe.push(stop)
     return pods
   }

@@ -14,10 +14,12 @@ import { listPrefix } from '../registry/key.ts'
 import type { Selection } from '../registry/read/select.ts'
 import { compileSelection } from '../registry/read/select.ts'
 import { weighDecoded } from '../../store/decoded.ts'
+import { compareKeys } from '../../store/key.ts'
+import { startReplay, type ReplayStep } from '../../client/informer/replays.ts'
 
 const READS: Cost = {
   cause: 'reading the objects that it may refer to',
-  fix: 'make those objects smaller, or spread them over more namespaces',
+  fix: 'make those objects smaller, or spread them over more workloads and namespaces',
 }
 
 /** The work of finding an object. */
@@ -25,12 +27,18 @@ const READ_STEPS = 10
 /** The caller of a list works on each object, which takes longer for a large one. */
 const LISTED_BYTES_PER_STEP = 32
 const SEARCHED_BYTES_PER_STEP = 128
+/** One step of a replay ends at either limit, after about 10 ms. */
+const REPLAY_STEP_BYTES = 1 << 20
+const REPLAY_STEP_OBJECTS = 500
 
 type Handler = (event: InformerEvent) => void
+type Subscriber = (event: InformerEvent, key: string) => void
 
 interface Index {
   readonly of: (object: KubeObject) => readonly string[]
   readonly keys: Map<string, Set<string>>
+  /** Indexes the existing objects. */
+  readonly fill: ReplayStep
 }
 
 export class RangeInformer implements Informer {
@@ -40,7 +48,7 @@ export class RangeInformer implements Informer {
   readonly #resource: ServedResource
   readonly #prefix: string
   readonly #selection: Selection
-  #handlers: SmallSet<Handler>
+  #handlers: SmallSet<Subscriber>
   #indexes: Map<string, Index> | undefined
   #stop: (() => void) | undefined
 
@@ -114,34 +122,35 @@ export class RangeInformer implements Informer {
   }
 
   addIndex(name: string, of: (object: KubeObject) => readonly string[]): void {
-    if (this.#indexes?.has(name) === true) return
-    const index: Index = { of, keys: new Map<string, Set<string>>() }
-    runOutsideBudget(() => {
-      for (const entry of this.#range.list(this.#prefix).entries) {
-        const object = this.#object(entry)
-        if (object !== undefined) insert(index, entry.key, object)
-      }
+    const existing = this.#indexes?.get(name)
+    if (existing !== undefined) return startReplay(existing.fill)
+    const { step: fill } = this.#scan(false, (entry) => {
+      const object = this.#object(entry)
+      if (object !== undefined) insert(index, entry.key, object)
     })
+    const index: Index = { of, keys: new Map<string, Set<string>>(), fill }
     this.#indexes ??= new Map()
     this.#indexes.set(name, index)
     this.#listen()
+    startReplay(fill)
   }
 
   onEvent(handler: Handler, { existingWith }: HandlerOptions = {}): () => void {
-    // Wrap the handler, so that the same handler can be added twice.
-    const own: Handler = (event) => handler(event)
+    const replay =
+      existingWith?.length === 0
+        ? undefined
+        : this.#scan(existingWith !== undefined, (entry) => {
+            if (existingWith?.some((word) => entry.bytes.includes(word)) === false) return
+            const object = hasMember(this.#handlers, own) ? this.#object(entry) : undefined
+            if (object !== undefined) handler({ type: 'add', object })
+          })
+    // The replay reports an object that it has not reached yet in its later state.
+    const own: Subscriber = (event, key) => {
+      if (replay?.hasPassed(key) !== false) handler(event)
+    }
     this.#handlers = withMember(this.#handlers, own)
     this.#listen()
-    const written = existingWith !== undefined
-    // One object at a time: all of them decoded at once may not fit into memory. No work budget may end the loop, because
-    // the handler would never see the other objects.
-    runOutsideBudget(() => {
-      for (const entry of existingWith?.length === 0 ? [] : this.#range.list(this.#prefix, { written }).entries) {
-        if (existingWith?.some((word) => entry.bytes.includes(word)) === false) continue
-        const object = hasMember(this.#handlers, own) ? this.#object(entry) : undefined
-        if (object !== undefined) own({ type: 'add', object })
-      }
-    })
+    if (replay !== undefined) startReplay(replay.step)
     return () => {
       this.#handlers = withoutMember(this.#handlers, own)
       if (this.#handlers !== undefined || this.#indexes !== undefined) return
@@ -150,9 +159,35 @@ export class RangeInformer implements Informer {
     }
   }
 
+  /**
+   * Visits the existing entries in key order, one at a time: all of them decoded at once may not fit into memory. No work budget
+   * may end a step, because the visitor would never see the other objects.
+   */
+  #scan(written: boolean, visit: (entry: Entry) => void): { step: ReplayStep; hasPassed(key: string): boolean } {
+    let lastKey = ''
+    let isDone = false
+    const visitNext = (): boolean => {
+      const options = { written, start: `${lastKey}\0`, limit: REPLAY_STEP_OBJECTS }
+      const { entries, remaining } = this.#range.list(this.#prefix, options)
+      let bytes = 0
+      for (const entry of entries) {
+        if (bytes >= REPLAY_STEP_BYTES) return false
+        bytes += entry.bytes.length
+        lastKey = entry.key
+        visit(entry)
+      }
+      return remaining === 0
+    }
+    return {
+      step: () => (isDone ||= runOutsideBudget(visitNext)),
+      hasPassed: (key) => isDone || compareKeys(key, lastKey) <= 0,
+    }
+  }
+
   #index(name: string): Index {
     const index = this.#indexes?.get(name)
     if (index === undefined) throw new Error(`no index ${JSON.stringify(name)}`)
+    while (!index.fill());
     return index
   }
 
@@ -194,7 +229,7 @@ export class RangeInformer implements Informer {
         : old === undefined
           ? { type: 'add', object }
           : { type: 'update', object, old }
-    for (const handler of listMembers(this.#handlers)) if (hasMember(this.#handlers, handler)) handler(change)
+    for (const handler of listMembers(this.#handlers)) if (hasMember(this.#handlers, handler)) handler(change, key)
   }
 }
 

@@ -88,6 +88,7 @@ class GarbageCollector implements Controller {
   async #refresh(): Promise<void> {
     // Every object depends on this step, which reads each CRD once.
     await runOutsideBudget(() => this.#feed.refresh(this.#context.signal))
+    if (this.#context.signal.aborted) return
     this.#ready = true
     for (const key of this.#early) this.#context.enqueue(key)
     this.#early.clear()

@@ -1,5 +1,6 @@
 /** The garbage collector's source of objects: one shared informer per resource. */
 import type { Client, Informer, Resource } from '../../client/contract.ts'
+import { Replays } from '../../client/informer/replays.ts'
 import { resources as known } from '../../client/resources.ts'
 import { ownsKeyPrefix } from '../../machinery/kinds/crd/reserved.ts'
 import { apiVersionOf, type KubeObject, parseApiVersion } from '../../machinery/object.ts'
@@ -71,12 +72,16 @@ export class ObjectFeed {
       this.#kinds.delete(kindKey(source.resource))
       this.#handler.dropped(source.resource)
     }
+    // After the first refresh the collector is at work, and must not meet an owner without all of its dependents.
+    const replays = this.#sources.size === 0 ? new Replays() : undefined
     for (const [key, resource] of wanted) {
       this.#kinds.set(kindKey(resource), resource)
       if (this.#sources.has(key)) continue
       const from = custom.has(resource) ? 'custom' : remote.includes(resource as never) ? 'remote' : 'builtin'
-      this.#subscribe(key, resource, from)
+      if (replays === undefined) this.#subscribe(key, resource, from)
+      else replays.collect(() => this.#subscribe(key, resource, from))
     }
+    if (replays?.isDone === false) await replays.finish(() => !signal.aborted)
     // An unresponsive extension API server must not block garbage collection.
     const own = [...this.#sources.values()].filter(({ from }) => from !== 'remote')
     await Promise.all(own.map(({ informer }) => informer.ready()))
