@@ -171,7 +171,7 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
   ],
   [
     'Work of one reconciliation by a built-in controller, of scheduling one pod, or of one translation by the syncer',
-    `${number(MAX_WORK_STEPS)} steps, which also suffice to decode about ${Math.floor((MAX_WORK_STEPS * DECODED_BYTES_PER_STEP) / 2 ** 20)} MiB of stored objects`,
+    `${number(MAX_WORK_STEPS)} steps, which also suffice to decode about ${Math.floor((MAX_WORK_STEPS * DECODED_BYTES_PER_STEP) / 2 ** 20)} MiB of stored objects, such as 17,000 pods of one workload or Service`,
     `A \`WorkBudgetExceeded\` event names the cause, and other objects continue. A controller ignores changes of the object for up to ${MAX_HOLD_MS / 1000} s, plus ${HOLD_MS_PER_KEY / 1000} s for each other such object, and tries again ${OVER_BUDGET_RETRY_MS / 1000} s later`,
   ],
   [
@@ -299,7 +299,7 @@ export const limits: readonly (readonly [subject: string, limit: string, pastLim
   [
     'Size of a translated object',
     `${mebibytes(MAX_TRANSLATED_BYTES)} of JSON`,
-    'A `WorkBudgetExceeded` event names the field, and an existing host object stays as it is',
+    'A `WorkBudgetExceeded` event names the field. The host object gets no updates, and [allows no traffic](../operations/troubleshooting.md#an-object-has-the-event-workbudgetexceeded)',
   ],
   ['Warnings of one translation', number(MAX_WARNINGS), 'One more event gives the number of the others'],
   [

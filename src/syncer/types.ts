@@ -253,6 +253,8 @@ export interface Descriptor<T extends KubeObject = KubeObject> {
     host: T,
     touched?: IsPartChanged,
   ): { readonly type: 'merge' | 'strategic'; readonly body: Record<string, unknown> } | undefined
+  /** Returns the merge patch that makes an outdated host object allow no traffic, or undefined if it allows none. */
+  buildClosingPatch?(host: T): Record<string, unknown> | undefined
   /** Whether the host object must be recreated to reach the desired state, and that is still harmless. */
   needsRecreate?(desired: T, host: T, touched: IsPartChanged): boolean
   /** Changes that the host accepts only through subresources, as strategic merge patches. */

@@ -122,6 +122,8 @@ suite('objects that are not on the host', () => {
     fail(/^POST .*-tokens-.*\/secrets$/, rejection(403, 'exceeded quota'))
     await tenant.create(resources.pods, podOf('web'), at)
     await warned('tokens', 'Pod', /^SyncError: the pod's service account token is not on the host: exceeded quota/)
+    const { items } = await tenant.list(resources.events, at)
+    assert.equal(items.find(({ reason }) => reason === 'SyncError')!['action'], 'ProjectVolume')
   })
 
   test('a pod that names a missing scheduler is reported', async () => {

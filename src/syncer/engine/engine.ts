@@ -1,6 +1,7 @@
 /** Wires the syncer's caches, fair queues, reconcilers and workers together. */
 import type { Clock } from '../../client/clock.ts'
 import type { Client } from '../../client/contract.ts'
+import { Replays } from '../../client/informer/replays.ts'
 import { exemptWrites } from '../../client/middleware/acting.ts'
 import type { FairQueue } from '../../client/queue.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -95,7 +96,7 @@ export class Engine {
     this.#clock = clock
     const limiter = (this.#limiter = new ConcurrencyLimiter({ steady }))
     const shards = options.shards && new HostShards(options.shards)
-    const host = (this.host = new Host({ client, limiter, clock, rules, shards }))
+    const host = (this.host = new Host({ client, limiter, clock, rules, shards, onTurn: options.onTurn }))
     const onLabelError = logError(
       `cannot add the label ${labels.shard} to a host object, so all replicas cache it; check that the host allows the label`,
     )
@@ -257,7 +258,8 @@ export class Engine {
       onError: (error) =>
         this.#options.onError?.('event was not written', { tenant: tenant.uid, error: String(error) }),
     })
-    const session = this.hostContext.createSession({ ...tenant, client })
+    const replays = new Replays()
+    const session = replays.collect(() => this.hostContext.createSession({ ...tenant, client }))
     // Writes of the previous session may still be in flight.
     session.hostUsage = hostUsage
     session.serviceLocks = serviceLocks
@@ -270,16 +272,23 @@ export class Engine {
     const sharing = session.stopped ? undefined : this.lifecycle.sharedServices.add(session)
     if (sharing !== undefined) await sharing
     if (session.stopped) return
-    const startSync = (): void => {
-      watchTenant(session, this.#createEvents(session))
+    const startSync = (reportExisting: () => void): void => {
+      reportExisting()
       this.#watch.enqueueAll(session)
       notifyAddressesChange(session)
       if (this.ranges.known.length > 0) queues.addServiceCidrs(session)
       this.lifecycle.sharedServices.start(session)
       queues.addInitialSyncMarker(session)
     }
-    if (isNew) startSync()
-    else queues.withLowPriority(startSync)
+    this.host.beginTurn(tenant.uid)
+    watchTenant(session, this.#createEvents(session), replays, (report) =>
+      isNew ? startSync(report) : queues.withLowPriority(() => startSync(report)),
+    )
+    if (replays.isDone) return
+    await replays.finish(() => {
+      this.host.beginTurn(tenant.uid)
+      return !session.stopped
+    })
   }
 
   remove(uid: string): void {
@@ -324,7 +333,7 @@ export class Engine {
   async #run(direction: Direction, work: Work): Promise<Outcome | void> {
     const { session } = work
     // The caches are still filling, and an object that they lack would count as deleted. The start queues everything.
-    if (session.events === undefined && work.what !== 'request') return
+    if (!session.isReplayDone && work.what !== 'request') return
     switch (work.what) {
       case 'object': {
         const { kind, namespace, name } = work
@@ -365,8 +374,8 @@ export class Engine {
   async #report(work: TrackedWork, blocker: Blocker, repeated: boolean): Promise<void> {
     const { client, uid } = work.session.tenant
     try {
-      for (const { object, reason, message } of findSubjects(this.host, this.lifecycle, work, blocker))
-        await this.#warnings.record(client, object, reason, message, !repeated)
+      for (const { object, reason, message, action } of findSubjects(this.host, this.lifecycle, work, blocker))
+        await this.#warnings.record(client, object, reason, message, { action, renew: !repeated })
     } catch (error) {
       this.#options.onError?.('event was not written', { tenant: uid, error: String(error) })
     }

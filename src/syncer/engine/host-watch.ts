@@ -189,7 +189,7 @@ export class HostWatch {
   /** Returns the session of a host object, unless its caches are still filling. */
   #findStarted(object: KubeObject): Session | undefined {
     const session = this.#options.sessions.get(identityOf(object)?.tenant ?? '')
-    return session?.events === undefined ? undefined : session
+    return session?.isReplayDone === true ? session : undefined
   }
 
   /** Buffers an Event. Events have their own watch, which may be ahead of the informer of the involved object. */

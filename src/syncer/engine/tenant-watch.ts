@@ -1,5 +1,6 @@
 /** Turns the events of one tenant's informers into work for the syncer. */
 import type { HandlerOptions, Informer, InformerEvent } from '../../client/contract.ts'
+import type { Replays } from '../../client/informer/replays.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { CLASS_KINDS } from '../from-host/classes.ts'
 import { traitsOf } from '../resources/traits.ts'
@@ -14,14 +15,64 @@ import type { ClassKind } from '../types.ts'
 const ONLY_COPIES: HandlerOptions = { existingWith: [annotations.view] }
 const ONLY_CHANGES: HandlerOptions = { existingWith: [] }
 
-/** Reports all existing objects, and then every change until the session stops. The caches must be filled. */
-export function watchTenant(session: Session, events: SessionEvents): void {
-  session.events = events
-  for (const kind of session.kinds.all) watchObjects(session, kind, events)
-  watchClasses(session, events)
-  watchNamespaces(session, events)
-  session.isReplayDone = true
-  watchNodes(session, events)
+/**
+ * Reports all existing objects, and then every change until the session stops. The caches must be filled. The session's
+ * references are incomplete until `replays` is done, so `events` is not called before that.
+ *
+ * @param runStart wraps the reports of the existing objects
+ */
+export function watchTenant(
+  session: Session,
+  events: SessionEvents,
+  replays: Replays,
+  runStart: (report: () => void) => void = (report) => report(),
+): void {
+  const { held, release } = holdEvents(events)
+  session.events = held
+  replays.collect(() => {
+    for (const kind of session.kinds.all) watchObjects(session, kind, held)
+  })
+  const mayHaveMissedChanges = !replays.isDone
+  replays.afterAll(() =>
+    runStart(() => {
+      session.events = events
+      release()
+      watchClasses(session, events)
+      if (mayHaveMissedChanges) notifyClassesChange(session)
+      watchNamespaces(session, events)
+      session.isReplayDone = true
+      watchNodes(session, events)
+    }),
+  )
+}
+
+/** Returns events that record their calls until `release`, which makes them in order. */
+function holdEvents(events: SessionEvents): { readonly held: SessionEvents; release(): void } {
+  let calls: (() => void)[] | undefined = []
+  const hold =
+    <Args extends unknown[]>(send: (...args: Args) => void) =>
+    (...args: Args): void =>
+      calls === undefined ? send(...args) : void calls.push(() => send(...args))
+  return {
+    held: {
+      down: hold(events.down),
+      token: hold(events.token),
+      trust: hold(events.trust),
+      certificate: hold(events.certificate),
+      node: hold(events.node),
+      nodes: hold(events.nodes),
+      namespace: hold(events.namespace),
+      ownVolume: hold(events.ownVolume),
+      volume: hold(events.volume),
+      classes: hold(events.classes),
+      coalesce: hold(events.coalesce),
+    },
+    release() {
+      const waiting = calls!
+      calls = undefined
+      for (const call of waiting) call()
+    },
+  }
 }
 
 function watchObjects(session: Session, kind: SyncedKind, events: SessionEvents): void {

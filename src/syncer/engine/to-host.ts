@@ -17,7 +17,7 @@ import type { HostNamespaces } from '../host/namespaces.ts'
 import { BlockedError, REPLACING } from '../work/blocker.ts'
 import type { HostQuota } from '../work/host-quota.ts'
 import type { Outcome } from '../work/tracker.ts'
-import { lacksRestriction } from '../resources/publishing/annotations.ts'
+import { isRoutingKind, lacksRestriction } from '../resources/publishing/annotations.ts'
 import type { Session } from '../tenant/session.ts'
 import type { HooksOf, SyncTarget } from '../lifecycle/hooks.ts'
 import { findTranslationBlocker } from '../lifecycle/dependencies.ts'
@@ -107,6 +107,22 @@ export class ToHostReconciler {
   async #withdraw({ session, kind, object }: SyncTarget, host: KubeObject): Promise<void> {
     await this.#options.beforeWithdraw(session, object, host)
     await this.#remove(kind, host)
+  }
+
+  /**
+   * Ends the traffic that a host object allows or routes, if the object is too large to be updated. A tenant could otherwise keep
+   * it from following tighter rules.
+   */
+  async #close(target: SyncTarget, host: KubeObject): Promise<void> {
+    const { session, kind } = target
+    const descriptor = session.kinds.of(kind)
+    if (isRoutingKind(descriptor.kind) || traitsOf(kind).exposesPods === true) return this.#withdraw(target, host)
+    const patch = descriptor.buildClosingPatch?.(host)
+    if (patch === undefined) return
+    // The patch that restores the rules may equal an earlier one.
+    this.forgetHostObject(host)
+    const body = { ...patch, metadata: { uid: host.metadata.uid } }
+    await this.#host.patch(this.#host.resource(kind, session.tenant.uid), host, 'merge', body)
   }
 
   async #syncTarget(target: SyncTarget, host: KubeObject | undefined): Promise<Outcome> {
@@ -211,6 +227,7 @@ export class ToHostReconciler {
     const translation = this.#translate(target, host)
     const { object: desired } = translation
     if (translation.absent === true) await this.#withdraw(target, host)
+    if (translation.isOverBudget === true) await this.#close(target, host)
     if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)
     const descriptor = session.kinds.of(kind)
     if (descriptor.needsRecreate?.(desired, host, touchedSince(desired, host)) === true) {
@@ -235,6 +252,7 @@ export class ToHostReconciler {
       // The host rejects the new access control, so the open version of the route must not stay published.
       const isRejected = error instanceof StatusError && [400, 403, 422].includes(error.code)
       if (isRejected && lacksRestriction(desired, host)) await this.#withdraw(target, host)
+      else if (isTooLarge(error) && !isApplied(desired, host)) await this.#close(target, host)
       throw error
     } finally {
       // The status is written even if the spec was rejected.
@@ -386,6 +404,13 @@ export class ToHostReconciler {
 function describeDroppedFields(fields: readonly string[]): string {
   return `the host dropped these fields, which its Kubernetes version may not support: ${formatList(fields)}`
 }
+
+/** The size limits of etcd and its client, which an API server reports as 500, and the limit of all annotations. */
+const TOO_LARGE = /request is too large|message larger than max|metadata\.annotations: Too long/
+
+/** The code 413 includes a WorkBudgetError. */
+const isTooLarge = (error: unknown): boolean =>
+  error instanceof StatusError && (error.code === 413 || TOO_LARGE.test(error.message))
 
 /** The error of an API server that does not serve a subresource. */
 const SUBRESOURCE_NOT_SERVED = /could not find the requested resource/

@@ -13,6 +13,7 @@ import type { SyncedKind } from '../resources/registry.ts'
 import { HostContext } from '../lifecycle/host-context.ts'
 import { CONTROL_PLANE_SELECTION } from '../host/control-plane-services.ts'
 import { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
+import { Replays } from '../../client/informer/replays.ts'
 import { Queues } from '../work/queues.ts'
 import { defaultRules, type HostRules } from '../policy/host-rules.ts'
 import { ServiceRanges } from '../from-host/service-ranges.ts'
@@ -133,7 +134,9 @@ export async function inspectTenant<T>(
     const subscription = new ServiceDirectory(client).subscribe(ignore)
     session.onStop(() => subscription.close())
     await updateHostServices(session, subscription)
-    watchTenant(session, IGNORED_EVENTS)
+    const replays = new Replays()
+    watchTenant(session, IGNORED_EVENTS, replays)
+    await replays.finish(() => true)
     session.completeAllUses()
     await session.ensureDns()
     return await read({ session, inspect })

@@ -45,6 +45,8 @@ export type HostKind = SyncedKind | SupportKind
 export interface HostOptions {
   readonly client: Client
   readonly limiter: ConcurrencyLimiter
+  /** See {@link Host.beginTurn}. @default nothing */
+  readonly onTurn?: ((uid: string) => void) | undefined
   readonly clock: Pick<Clock, 'now' | 'steady'>
   /** Their kinds are watched from the start. See {@link Host.require} for the kinds of single tenants. */
   readonly rules: HostRules
@@ -61,6 +63,8 @@ export class Host {
   readonly allPods: PodInformer
   readonly nodes: Informer
   readonly shards: HostShards | undefined
+  /** Tells the watchdog that work for a tenant resumes after a wait. */
+  readonly beginTurn: (uid: string) => void
   readonly #limiter: ConcurrencyLimiter
   /** Clusters for which this process has created objects, until they are purged. */
   readonly #wrote = new Set<string>()
@@ -89,12 +93,13 @@ export class Host {
   /** Cached until a node's extended resources change. */
   #resources: ReadonlySet<string> | undefined
 
-  constructor({ client, limiter, clock, rules, cluster, shards }: HostOptions) {
+  constructor({ client, limiter, clock, rules, cluster, shards, onTurn = () => {} }: HostOptions) {
     const kinds = kindsOf({ customResources: this.#customRules })
     this.client = client
     this.shards = shards
     this.#kinds = kinds
     this.#limiter = limiter
+    this.beginTurn = onTurn
     const scope = (selector: string) => (cluster === undefined ? selector : `${selector},${labels.cluster}=${cluster}`)
     const partitions = shards?.partitions
     this.#selection = { labelSelector: scope(MANAGED_SELECTOR), partitions }
@@ -408,6 +413,7 @@ export class Host {
     await this.#limiter.acquire()
     const start = performance.now()
     const cluster = metadata.labels?.[labels.cluster] ?? ''
+    this.beginTurn(cluster)
     let overloaded = false
     let sent: Promise<T> | undefined
     try {
@@ -419,6 +425,8 @@ export class Host {
       throw error
     } finally {
       if (sent !== undefined) this.#sending.delete(sent)
+      // The release resumes another tenant's write, which must not be blamed for what follows this response.
+      this.beginTurn(cluster)
       this.#limiter.release(performance.now() - start, overloaded, kind)
     }
   }

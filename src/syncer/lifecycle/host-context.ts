@@ -282,6 +282,7 @@ export class HostContext {
     return {
       rules,
       nodes: host.nodes,
+      beginTurn: () => host.beginTurn(tenant.uid),
       taints: () => host.taints(),
       resources: () => host.resources(),
       linkedServices: (namespace) => listRenamedServices(host.informers.Service, tenant.uid, namespace),

@@ -1,4 +1,6 @@
 /** The tenant hooks of NetworkPolicies, including the generated ones that isolate a tenant's pods. */
+import { listKeys } from '../../controllers/affected.ts'
+import { splitKey } from '../../controllers/meta.ts'
 import type { NetworkPolicy } from '../../machinery/types/generated/kinds.ts'
 import { ISOLATION_POLICIES, usesNamespaceSelector } from '../resources/network-policy.ts'
 import { queueObjects, type Session, type SessionEvents } from '../tenant/session.ts'
@@ -23,7 +25,7 @@ export const networkPolicyHooks: TenantHooks<NetworkPolicy> = {
 
   onAddressesChange(session, events) {
     if (session.isolation.networkPolicy === undefined) return
-    const namespaces = new Set(session.informers.Pod.list().map(({ metadata }) => metadata.namespace!))
+    const namespaces = new Set(listKeys(session.informers.Pod, '').map((key) => splitKey(key).namespace))
     for (const namespace of namespaces) queueIsolationPolicies(session, namespace, events)
     queueObjects(events, 'NetworkPolicy', session.informers.NetworkPolicy.list())
   },

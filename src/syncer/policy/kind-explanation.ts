@@ -37,3 +37,6 @@ export function formatLatestEvent({ events }: StatusSource): string {
   const message = events.at(-1)?.['message'] as string | undefined
   return message === undefined ? '' : `: ${message}`
 }
+
+/** The `action` of a pod's events about its tokens, trust bundles and certificates. */
+export const PROJECT_VOLUME_ACTION = 'ProjectVolume'

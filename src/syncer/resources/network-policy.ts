@@ -189,6 +189,10 @@ export const networkPolicies: Descriptor<NetworkPolicy> = {
     const spec = mergeDiff(host.spec ?? {}, desired.spec)
     return spec === undefined ? undefined : { type: 'merge', body: { spec } }
   },
+
+  // Deleting the policy would open the pods that it selects.
+  buildClosingPatch: ({ spec }) =>
+    (spec?.ingress ?? spec?.egress) === undefined ? undefined : { spec: { ingress: null, egress: null } },
 }
 
 /** Whether the translation of a policy depends on the tenant's namespaces and their labels. */

@@ -61,6 +61,8 @@ export interface KindTraits<T extends KubeObject = KubeObject> {
   readonly generated?: GeneratedObjects
   /** Whether the translation depends on the addresses of other tenants' pods. */
   readonly needsAllPods?: true
+  /** Whether a host object forwards traffic and holds no data, like a route, so that it is deleted if it cannot be updated. */
+  readonly exposesPods?: true
 
   /** Whether the usual host name is the sealed one, because pods or claims refer to the object by name. */
   readonly hasSealedName?: true
@@ -147,6 +149,7 @@ const TRAITS: ReadonlyMap<string, KindTraits> = new Map<string, KindTraits>(
       hostIndexes: SERVICE_INDEXES,
       shouldSync: isTenantService,
       hasRelevantChange: hasServiceChange,
+      exposesPods: true,
       maxNameLength: 63,
       allocatedFields: allocatedServiceFields,
     },
@@ -154,7 +157,7 @@ const TRAITS: ReadonlyMap<string, KindTraits> = new Map<string, KindTraits>(
     Secret: MOUNTED_DATA,
     PersistentVolumeClaim: createStorageTraits('PersistentVolumeClaim'),
     PodDisruptionBudget: { shouldSync: isInForce, hasRelevantChange: hasBudgetChange },
-    EndpointSlice: {},
+    EndpointSlice: { exposesPods: true },
     NetworkPolicy: { generated: isolationPolicies, needsAllPods: true },
     Ingress: {},
     ServiceAccount: {
@@ -164,7 +167,7 @@ const TRAITS: ReadonlyMap<string, KindTraits> = new Map<string, KindTraits>(
       patchesSingleFields: true,
       getHostName: getHostAccountName,
     },
-    Gateway: { ...GATEWAY_API, classKind: 'GatewayClass' },
+    Gateway: { ...GATEWAY_API, classKind: 'GatewayClass', exposesPods: true },
     HTTPRoute: GATEWAY_API,
     GRPCRoute: GATEWAY_API,
     TLSRoute: GATEWAY_API,

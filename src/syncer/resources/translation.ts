@@ -49,8 +49,7 @@ export function translateToHost(
   const result = tryTranslation(() => translate(view, kind, source, host))
   if (!(result instanceof WorkBudgetError))
     return result.warnings.length === 0 ? result : { ...result, warnings: limitWarnings(result.warnings) }
-  const absent = 'absent' in translateFailure(result.message, source, host)
-  return { object: undefined, warnings: [result.message], absent, isOverBudget: true }
+  return { object: undefined, warnings: [result.message], absent: false, isOverBudget: true }
 }
 
 /** Each warning becomes an event, and an object can have one for each item of a list. */

@@ -42,7 +42,7 @@ const getUserKey = (kind: SyncedKind, namespace: string, name: string): string =
 
 export class Session extends CachedTenantView {
   readonly outdatedPods = new OutdatedPods()
-  readonly pacer = new Pacer()
+  readonly pacer: Pacer
   readonly bundles: TrustBundleWatch
   readonly certificates: CertificateRequests
   /** Queues work for the tenant. Undefined until its caches are filled and watched. */
@@ -64,6 +64,7 @@ export class Session extends CachedTenantView {
 
   constructor(tenant: Tenant, host: HostSide) {
     super(tenant, host)
+    this.pacer = new Pacer(host.beginTurn)
     this.bundles = new TrustBundleWatch(tenant.client, () =>
       this.events?.coalesce('trust', () => this.bundles.uses().forEach((use) => this.events?.trust(use))),
     )

@@ -3,6 +3,7 @@ import { findNewestDefault } from '../../apiserver/admission/defaults/class.ts'
 import { mirrorsHostService } from '../../apiserver/registry/services/host-service.ts'
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
+import { listKeys } from '../../controllers/affected.ts'
 import type { Node } from '../../controllers/objects.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels, type LabelSelectorObject } from '../../machinery/selector/labels.ts'
@@ -84,6 +85,8 @@ export interface HostSide {
   checkHostnames(ingress: KubeObject, host: KubeObject | undefined): string | undefined
   /** Whether the owner of one of these addresses must be resolved again. */
   isDue(addresses: readonly string[]): boolean
+  /** See `Host.beginTurn`. */
+  beginTurn?(): void
 }
 
 /** Limit on a tenant's new pods that wait for the host's scheduler at once. */
@@ -149,7 +152,7 @@ export class CachedTenantView implements TenantView {
 
   hasNamespace(name: string): boolean {
     // Either cache may report a new namespace first.
-    return this.namespaces.get('', name) !== undefined || this.informers.Pod.list(name).length > 0
+    return this.namespaces.get('', name) !== undefined || listKeys(this.informers.Pod, name).length > 0
   }
 
   isTokenUsed(use: TokenUse): boolean {

@@ -17,6 +17,8 @@ export interface Blocker {
 /** A blocker and the tenant object that gets its event. */
 export interface Subject extends Blocker {
   readonly object: KubeObject
+  /** The `action` of the event. */
+  readonly action?: string
 }
 
 export const delayed = (message: string): Blocker => ({ reason: 'SyncDelayed', message })

@@ -1,7 +1,7 @@
 /** The events that the syncer records on tenant objects. */
 import { exemptWrites } from '../../client/middleware/acting.ts'
 import type { Client } from '../../client/contract.ts'
-import { createEventRecorder, type RecordOnceOptions } from '../../client/events.ts'
+import { createEventRecorder, type EventText, type RecordOnceOptions } from '../../client/events.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Session } from '../tenant/session.ts'
 import { BUDGET_EXCEEDED_REASON } from '../../machinery/work-budget.ts'
@@ -20,12 +20,16 @@ export const SYNCER_EVENT_REASONS = {
   VolumeRetained:
     'on a PersistentVolume or VolumeSnapshotContent: the host has data whose claim or snapshot the cluster lacks, after a restore of either',
   [BUDGET_EXCEEDED_REASON]:
-    'the translation of the object needs too much work, or its result is too large; the message names the field, and an existing host object stays as it is',
+    'the translation of the object needs too much work, or its result is too large; the message names the field, and the host object gets no updates. Until that is corrected, a NetworkPolicy allows no traffic, and a Service, EndpointSlice, Ingress, Gateway or route is removed from the host',
   WriteRejected:
     'a webhook, a policy or a quota of the virtual cluster rejects a write of the syncer, such as a status; the syncer retries',
 } as const
 
 export type EventReason = keyof typeof SYNCER_EVENT_REASONS
+
+export interface SyncerEvent extends Pick<EventText, 'message' | 'action'> {
+  readonly reason: EventReason
+}
 
 /** Records an event on a tenant object. */
 export type RecordWarning = (session: Session, object: KubeObject, reason: EventReason, message: string) => void
@@ -42,7 +46,7 @@ export const BLOCKING_REASONS: ReadonlySet<string> = new Set<EventReason>([
 export function recordSyncerEvent(
   client: Client,
   object: KubeObject,
-  { reason, message, ...options }: { readonly reason: EventReason; readonly message: string } & RecordOnceOptions,
+  { reason, message, action, ...options }: SyncerEvent & RecordOnceOptions,
   now: number,
 ): Promise<void> {
   const regarding = { apiVersion: object.apiVersion ?? 'v1', kind: object.kind! }
@@ -53,7 +57,7 @@ export function recordSyncerEvent(
   })
   return recorder.recordOnce(
     object,
-    { type: reason === 'ChangedByHost' ? 'Normal' : 'Warning', reason, message },
+    { type: reason === 'ChangedByHost' ? 'Normal' : 'Warning', reason, message, action },
     options,
   )
 }

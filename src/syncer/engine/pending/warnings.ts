@@ -26,11 +26,17 @@ export class WarningReporter {
   /**
    * Never rejects.
    *
-   * @param renew whether an existing event with this message becomes the object's latest again
+   * @param options `renew`: whether an existing event with this message becomes the object's latest again
    */
-  async record(client: Client, object: KubeObject, reason: EventReason, message: string, renew = false): Promise<void> {
+  async record(
+    client: Client,
+    object: KubeObject,
+    reason: EventReason,
+    message: string,
+    options: { readonly action?: string | undefined; readonly renew?: boolean } = {},
+  ): Promise<void> {
     if (reason === BUDGET_EXCEEDED_REASON) this.budgetsExceeded++
-    const writes = [recordSyncerEvent(client, object, { reason, message, renew }, this.#clock.now())]
+    const writes = [recordSyncerEvent(client, object, { reason, message, ...options }, this.#clock.now())]
     if (BLOCKING_REASONS.has(reason)) writes.push(this.#recordOnOwner(client, object, reason, message))
     await Promise.all(writes.map((write) => write.catch(this.#onError)))
   }

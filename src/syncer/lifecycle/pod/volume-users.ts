@@ -1,6 +1,7 @@
 /** Finds the pods that wait for a token, trust bundle or certificate. */
 import { isTerminal } from '../../../controllers/pods.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
+import { PROJECT_VOLUME_ACTION } from '../../policy/kind-explanation.ts'
 import type { Blocker, Subject } from '../../work/blocker.ts'
 import type { ProjectedWork } from '../../work/queues.ts'
 import { trustKey, trustUses } from '../../resources/projected/trust-use.ts'
@@ -16,5 +17,10 @@ export function findVolumeUsers(work: ProjectedWork, { reason, message }: Blocke
   }
   const volume = { token: 'service account token', trust: 'trust bundle', certificate: 'certificate' }[work.what]
   const pods = work.session.informers.Pod.list(work.use.namespace).filter((pod) => !isTerminal(pod) && uses(pod))
-  return pods.map((object) => ({ object, reason, message: `the pod's ${volume} is not on the host: ${message}` }))
+  return pods.map((object) => ({
+    object,
+    reason,
+    action: PROJECT_VOLUME_ACTION,
+    message: `the pod's ${volume} is not on the host: ${message}`,
+  }))
 }

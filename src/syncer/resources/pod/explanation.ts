@@ -2,6 +2,7 @@
 import { parseJson } from '../../../machinery/codec/json.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import {
+  PROJECT_VOLUME_ACTION,
   RENAMED_REASON,
   SELECTOR_REASON,
   type KindExplanation,
@@ -9,9 +10,6 @@ import {
 } from '../../policy/kind-explanation.ts'
 import { renameReferences } from './references.ts'
 import { createTypeLookup } from '../../translate/lookups.ts'
-
-/** Matches the events about a pod's projected volumes: see lifecycle/pod/volume-users.ts. */
-const VOLUME_PROBLEM = /^the pod's [a-z ]+ is not on the host: /
 
 const DOWNWARD_API_REASON = 'the downward API returns the values from the virtual cluster'
 const SERVICE_ACCOUNT_REASON =
@@ -75,7 +73,7 @@ function describePodStatus({ object, locate, cluster, syncerEvents }: StatusSour
     return [`the pod has failed: ${[reason, message].filter(Boolean).join(': ') || 'see its containers'}`]
   const out: string[] = []
   // Tokens, trust bundles and certificates are not tenant objects, so their events are recorded on the pod.
-  const volumeEvent = syncerEvents.findLast((event) => VOLUME_PROBLEM.test(event['message'] as string))
+  const volumeEvent = syncerEvents.findLast((event) => event['action'] === PROJECT_VOLUME_ACTION)
   if (phase === 'Pending' && volumeEvent !== undefined) out.push(volumeEvent['message'] as string)
   const scheduled = conditions.find(({ type }) => type === 'PodScheduled')
   if (scheduled?.status === 'False')
