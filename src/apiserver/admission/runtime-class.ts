@@ -66,8 +66,15 @@ function schedule(request: AdmissionRequest, { scheduling }: RuntimeClass): void
     selector.set(key, value)
   }
   if (selector.size > 0) spec.nodeSelector = Object.fromEntries(selector)
+  const known = new Set(((spec.tolerations ?? []) as Toleration[]).map(identify))
   for (const toleration of scheduling.tolerations ?? []) {
-    const list: Toleration[] = (spec.tolerations ??= [])
-    if (!list.some((own) => equalJson(own, toleration))) list.push({ ...toleration })
+    const identity = identify(toleration)
+    if (known.has(identity)) continue
+    known.add(identity)
+    spec.tolerations ??= []
+    spec.tolerations.push({ ...toleration })
   }
 }
+
+const identify = ({ key, operator, value, effect, tolerationSeconds }: Toleration): string =>
+  JSON.stringify([key, operator, value, effect, tolerationSeconds])

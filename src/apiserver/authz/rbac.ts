@@ -65,10 +65,16 @@ class Rbac implements RbacAuthorizer {
     if (user.groups.includes(PRIVILEGED_GROUP)) return allowedAsMaster
     const book = this.#opened()
     let problems: Set<string> | undefined
+    // Any number of bindings can name the same large role.
+    let checked: Set<readonly PolicyRule[]> | undefined
     for (const binding of book.bindings(user, attributes.namespace ?? '')) {
       const rules = book.rules(binding.roleRef, binding.namespace)
       if (rules === undefined) (problems ??= new Set()).add(notFound(binding.roleRef))
-      else if (rules.some((rule) => ruleAllows(rule, attributes))) return allowedBy(binding, user)
+      else if (checked?.has(rules) !== true) {
+        if (rules.some((rule) => ruleAllows(rule, attributes))) return allowedBy(binding, user)
+        checked ??= new Set()
+        checked.add(rules)
+      }
     }
     return problems === undefined ? denied : { allowed: false, reason: `RBAC: ${aggregate(problems)}` }
   }
@@ -85,14 +91,14 @@ class Rbac implements RbacAuthorizer {
 
   rules(user: UserInfo, namespace: string): { rules: PolicyRule[]; problems: string[] } {
     const book = this.#opened()
-    const rules: PolicyRule[] = []
+    const roles = new Set<readonly PolicyRule[]>()
     const problems: string[] = []
     for (const binding of new Set(book.bindings(user, namespace))) {
       const found = book.rules(binding.roleRef, binding.namespace)
       if (found === undefined) problems.push(notFound(binding.roleRef))
-      else rules.push(...found)
+      else roles.add(found)
     }
-    return { rules, problems }
+    return { rules: [...roles].flat(), problems }
   }
 
   roleRules(ref: RoleRef, namespace: string): readonly PolicyRule[] | undefined {

@@ -114,7 +114,8 @@ function roleKey(ref: RoleRef, namespace: string): string | undefined {
 
 function* subjectsOf(user: UserInfo): Generator<string> {
   yield `u:${user.name}`
-  for (const group of user.groups) yield `g:${group}`
+  // A SubjectAccessReview can repeat a group any number of times.
+  for (const group of new Set(user.groups)) yield `g:${group}`
 }
 
 /** The index key of a subject of a binding in `namespace`; undefined if the subject can match no user. */

@@ -14,9 +14,10 @@ export function withCondition(status: KubeObject['status'], condition: Condition
 export function stampConditions(object: KubeObject, old: KubeObject, now: () => string): void {
   const conditions = object['status']?.conditions as StampedCondition[] | undefined
   if (conditions === undefined) return
-  const before = (old['status']?.conditions ?? []) as StampedCondition[]
+  const identify = ({ type, status }: Condition): string => `${status} ${type}`
+  const before = Map.groupBy((old['status']?.conditions ?? []) as StampedCondition[], identify)
   const stamped = conditions.map((condition) => {
-    const same = before.find(({ type, status }) => type === condition.type && status === condition.status)
+    const same = before.get(identify(condition))?.[0]
     return {
       ...condition,
       lastUpdateTime: condition.lastUpdateTime ?? now(),

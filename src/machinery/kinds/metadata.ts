@@ -212,6 +212,9 @@ export function kubeFinalizer(finalizer: string, path: string, out: Errors): voi
   out.push(invalid(path, finalizer, 'name is neither a standard finalizer name nor is it fully qualified'))
 }
 
+const listAdded = (list: readonly string[], old: readonly string[] | undefined): string[] =>
+  [...new Set(list).difference(new Set(old))].sort()
+
 /** Warnings about new finalizers of custom resources, sorted. */
 export function finalizerWarnings(
   list: readonly string[] | undefined,
@@ -219,7 +222,7 @@ export function finalizerWarnings(
 ): readonly string[] {
   if (list === undefined) return []
   const out: string[] = []
-  for (const name of [...new Set(list)].filter((finalizer) => old?.includes(finalizer) !== true).toSorted()) {
+  for (const name of listAdded(list, old)) {
     const of = `metadata.finalizers: ${JSON.stringify(name)}:`
     for (const message of isQualifiedName(name)) out.push(`${of} ${message}`)
     if (name.includes('/') || STANDARD_FINALIZERS.includes(name)) continue
@@ -231,7 +234,7 @@ export function finalizerWarnings(
 }
 
 function noNewFinalizers(list: readonly string[], old: readonly string[], out: Errors): void {
-  const extra = [...new Set(list)].filter((finalizer) => !old.includes(finalizer)).sort()
+  const extra = listAdded(list, old)
   if (extra.length === 0) return
   const errorValue = `[]string{${extra.map((f) => JSON.stringify(f)).join(', ')}}`
   const detail = `no new finalizers can be added if the object is being deleted, found new finalizers ${errorValue}`

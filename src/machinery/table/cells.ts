@@ -54,10 +54,10 @@ export function containerCells(podSpec: { readonly containers?: readonly Contain
   return [containers.map((one) => text(one.name)).join(','), containers.map((one) => text(one.image)).join(',')]
 }
 
-/** The first items, and how many more there are. */
-export function firstOf(items: readonly string[], max: number, none: string): string {
+/** The first items, and how many more there are. With `count`, `items` may hold only the first ones. */
+export function firstOf(items: readonly string[], max: number, none: string, count: number = items.length): string {
   const listed = items.slice(0, max).join(',')
-  if (items.length > max) return `${listed} + ${items.length - max} more...`
+  if (count > max) return `${listed} + ${count - max} more...`
   return listed === '' ? none : listed
 }
 

@@ -59,18 +59,33 @@ interface Subset {
   readonly ports?: readonly { readonly port?: number }[]
 }
 
-function subsetText({ addresses, ports }: Subset): string[] {
-  const ips = list(addresses).map((one) => text(one.ip))
+const SHOWN_ENDPOINTS = 3
+
+/** A subset stands for each address with each port, so only the pairs that can be shown are built. */
+function listFirstEndpoints({ addresses, ports }: Subset): string[] {
+  const ips = list(addresses)
+    .slice(0, SHOWN_ENDPOINTS)
+    .map((one) => text(one.ip))
   if (list(ports).length === 0) return ips
-  return list(ports).flatMap(({ port }) => ips.map((ip) => (ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`)))
+  return list(ports)
+    .slice(0, SHOWN_ENDPOINTS)
+    .flatMap(({ port }) => ips.map((ip) => (ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`)))
 }
+
+const countEndpoints = ({ addresses, ports }: Subset): number =>
+  list(addresses).length * Math.max(1, list(ports).length)
 
 export const endpointsTable: TableDefinition = {
   columns: columns('Name', 'Endpoints', 'Age'),
   cells(object, now) {
     const subsets = list(object['subsets'] as Subset[] | undefined)
     const none = subsets.length === 0 ? '<none>' : ''
-    return [nameOf(object), firstOf(subsets.flatMap(subsetText), 3, none), age(object, now)]
+    const count = subsets.reduce((sum, subset) => sum + countEndpoints(subset), 0)
+    return [
+      nameOf(object),
+      firstOf(subsets.flatMap(listFirstEndpoints), SHOWN_ENDPOINTS, none, count),
+      age(object, now),
+    ]
   },
 }
 

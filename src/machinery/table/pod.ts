@@ -123,7 +123,8 @@ export function summarize(pod: KubeObject): Summary {
 function readinessGates(pod: KubeObject): string {
   const gates = list(pod['spec']?.readinessGates as { conditionType: string }[] | undefined)
   if (gates.length === 0) return '<none>'
-  const met = gates.filter((gate) => isTrue(pod['status']?.conditions, gate.conditionType))
+  const byType = Map.groupBy(list(pod['status']?.conditions as Condition[] | undefined), ({ type }) => type)
+  const met = gates.filter(({ conditionType }) => isTrue(byType.get(conditionType), conditionType))
   return `${met.length}/${gates.length}`
 }
 

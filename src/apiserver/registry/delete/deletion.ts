@@ -125,7 +125,7 @@ function mark(object: KubeObject, meta: Partial<ObjectMeta>): { readonly type: '
 
 const sameFinalizers = (finalizers: readonly string[], { metadata }: KubeObject): boolean =>
   finalizers.length === (metadata.finalizers ?? []).length &&
-  finalizers.every((finalizer) => metadata.finalizers!.includes(finalizer))
+  new Set(finalizers).isSubsetOf(new Set(metadata.finalizers))
 
 /** The first delete increments the generation. */
 function generationAfter({ metadata }: KubeObject, first: boolean): Partial<ObjectMeta> {

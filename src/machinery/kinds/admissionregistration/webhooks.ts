@@ -133,6 +133,8 @@ const EXCLUDED: ReadonlySet<string> = new Set([
   'subjectaccessreviews.authorization.k8s.io',
 ])
 
+const EXCLUDED_RESOURCES: ReadonlySet<string> = new Set([...EXCLUDED].map((name) => name.slice(0, name.indexOf('.'))))
+
 function ruleWarnings(object: Json): string[] {
   const out: string[] = []
   listOf(object.webhooks).forEach((hook, i) => {
@@ -140,8 +142,11 @@ function ruleWarnings(object: Json): string[] {
       const groups = listOf(rule.apiGroups)
       const resources = listOf(rule.resources)
       if (groups.includes('*') || resources.includes('*')) return
-      const named = groups.flatMap((group) => resources.map((resource) => `${resource}.${group}`))
-      for (const name of new Set(named)) {
+      // All pairs of the two lists could fill the memory.
+      const candidates = [...new Set(resources)].filter((resource) => EXCLUDED_RESOURCES.has(resource))
+      for (const name of [...new Set(groups)].flatMap((group) =>
+        candidates.map((resource) => `${resource}.${group}`),
+      )) {
         const why = 'is excluded from admission webhooks; this rule will have no effect'
         if (EXCLUDED.has(name)) out.push(`webhooks[${i}].rules[${j}]: ${name} ${why}`)
       }

@@ -10,7 +10,7 @@ const PROPAGATION = ['Bidirectional', 'HostToContainer', 'None']
 const RECURSIVE = ['Disabled', 'Enabled', 'IfPossible']
 
 export function mounts(container: Json, volumes: VolumesByName, path: string, out: Errors): void {
-  const devices = listOf(container.volumeDevices)
+  const devices = indexPaths(container.volumeDevices, 'devicePath')
   const seen = new Set<string>()
   listOf(container.volumeMounts).forEach((mount, i) => {
     const at = index(path, i)
@@ -20,10 +20,10 @@ export function mounts(container: Json, volumes: VolumesByName, path: string, ou
     if (mountPath === '') out.push(required(child(at, 'mountPath')))
     if (seen.has(mountPath)) out.push(invalid(child(at, 'mountPath'), mountPath, 'must be unique'))
     seen.add(mountPath)
-    if (devices.some((d) => (d.name ?? '') === name)) {
+    if (devices.byName.has(name)) {
       out.push(invalid(child(at, 'name'), name, 'must not already exist in volumeDevices'))
     }
-    if (lastByName(devices, 'devicePath').includes(mountPath)) {
+    if (devices.paths.has(mountPath)) {
       out.push(invalid(child(at, 'mountPath'), mountPath, 'must not already exist as a path in volumeDevices'))
     }
     if (mount.subPath) relativePath(mount.subPath, child(path, 'subPath'), out)
@@ -60,14 +60,15 @@ function recursive(mount: Json, path: string, out: Errors): void {
 }
 
 /** Upstream keeps one path per name, the last. */
-function lastByName(list: readonly Json[], field: string): string[] {
+function indexPaths(list: Json, field: string): { byName: ReadonlyMap<string, string>; paths: ReadonlySet<string> } {
   const byName = new Map<string, string>()
-  for (const item of list) byName.set(item.name ?? '', item[field] ?? '')
-  return [...byName.values()]
+  for (const item of listOf(list)) byName.set(item.name ?? '', item[field] ?? '')
+  return { byName, paths: new Set(byName.values()) }
 }
 
 export function devices(container: Json, volumes: VolumesByName, path: string, out: Errors): void {
-  const mounted = listOf(container.volumeMounts)
+  if (listOf(container.volumeDevices).length === 0) return
+  const mounted = indexPaths(container.volumeMounts, 'mountPath')
   const paths = new Set<string>()
   const names = new Set<string>()
   listOf(container.volumeDevices).forEach((device, i) => {
@@ -89,10 +90,10 @@ export function devices(container: Json, volumes: VolumesByName, path: string, o
     noBacksteps(devicePath, pathPath, steps)
     if (steps.length > 0) out.push(invalid(pathPath, devicePath, "can not contain backsteps ('..')"))
     else paths.add(devicePath)
-    if (mounted.some((m) => (m.name ?? '') === name)) {
+    if (mounted.byName.has(name)) {
       out.push(invalid(namePath, name, 'must not already exist in volumeMounts'))
     }
-    if (lastByName(mounted, 'mountPath').includes(devicePath)) {
+    if (mounted.paths.has(devicePath)) {
       out.push(invalid(pathPath, devicePath, 'must not already exist as a path in volumeMounts'))
     }
     if (name !== '') names.add(name)

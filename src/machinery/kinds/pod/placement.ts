@@ -122,16 +122,18 @@ function labelKeys(match: Json, mismatch: Json, selector: Json, path: string, ou
   }
   if (isSet(selector)) {
     const seen = new Set(entriesOf(selector.matchLabels).map(([name]) => name))
+    const positions = new Map(listOf(match).map((name, i) => [name, i]))
     for (const { key } of listOf(selector.matchExpressions)) {
-      const i = listOf(match).lastIndexOf(key)
+      const i = positions.get(key) ?? -1
       if (i >= 0 && seen.has(key)) {
         out.push(invalid(index(path, i), key, 'exists in both matchLabelKeys and labelSelector'))
       }
       seen.add(key)
     }
   }
+  const mismatched = new Set(listOf(mismatch))
   listOf(match).forEach((name, i) => {
-    if (!listOf(mismatch).includes(name)) return
+    if (!mismatched.has(name)) return
     const detail = 'exists in both matchLabelKeys and mismatchLabelKeys'
     out.push(invalid(index(child(path, 'matchLabelKeys'), i), name, detail))
   })

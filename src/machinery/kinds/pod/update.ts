@@ -64,10 +64,10 @@ function deadline(now: Json, before: Json, out: Errors): boolean {
 }
 
 function addedTolerations(now: Json, before: Json, out: Errors): void {
-  const kept = listOf(before).every((old) =>
-    listOf(now).some((t) => same({ ...old, tolerationSeconds: undefined }, { ...t, tolerationSeconds: undefined })),
-  )
-  if (!kept)
+  if (same(now, before)) return
+  const identify = ({ key, operator, value, effect }: Json): string => JSON.stringify([key, operator, value, effect])
+  const kept = new Set(listOf(now).map(identify))
+  if (!listOf(before).every((old) => kept.has(identify(old))))
     out.push(forbidden('spec.tolerations', 'existing toleration can not be modified except its tolerationSeconds'))
 }
 
