@@ -87,10 +87,13 @@ export class ShardWorkload implements Workload {
   }
 
   isPinned(unit: Unit): boolean {
-    const { transfers } = this.#options
+    const { transfers, virtualClusters } = this.#options
+    if (typeof unit === 'number') return transfers.listBusyClusters().some((cluster) => getShard(cluster) === unit)
+    const { namespace, name } = parseOwner(unit)
+    // A slow download must not keep a blamed cluster beside other tenants.
+    if (virtualClusters.get(namespace, name)?.status?.quarantine !== undefined) return false
     // The next worker finds an upload that is not restored yet, and may be the only one that restores it.
-    if (typeof unit === 'string') return transfers.isTransferring(unit)
-    return transfers.listBusyClusters().some((cluster) => getShard(cluster) === unit)
+    return transfers.isTransferring(unit)
   }
 
   async stop(unit: Unit): Promise<void> {
