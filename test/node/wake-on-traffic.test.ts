@@ -15,7 +15,7 @@ import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { kubernetesDir, skipWithout } from '../support/kubernetes.ts'
 import { images } from '../support/node/images.ts'
-import { adminOf, tenantryOn } from '../support/node/manager.ts'
+import { adminOf, DEFAULT_WORKERS, tenantryOn } from '../support/node/manager.ts'
 import { startNode } from '../support/node/node.ts'
 import { exposeOnNode } from '../support/node/relay.ts'
 import { findTool, skipWithoutNode } from '../support/node/requirements.ts'
@@ -134,7 +134,16 @@ test('application traffic wakes a virtual cluster on a real node', { skip }, asy
   let starts = 0
   const startManager = async (address = node.address, directory = 'manager', url?: string): Promise<ChildProcess> => {
     const name = `manager-${++starts}`
-    const words = [process.execPath, bin, 'manager', '--address', address, '--data-dir', join(node.logs, directory)]
+    const words = [
+      process.execPath,
+      bin,
+      'manager',
+      ...DEFAULT_WORKERS,
+      '--address',
+      address,
+      '--data-dir',
+      join(node.logs, directory),
+    ]
     const child = start(
       name,
       'env',

@@ -9,10 +9,21 @@ import { Processes } from '../processes.ts'
 import { bin } from '../tenantry.ts'
 import type { RealNode } from './node.ts'
 
+/** The processes of a default installation, whose memory limit these managers lack. */
+export const DEFAULT_WORKERS = ['--processes', '2']
+
 /** Starts a manager, which stops with the node. */
 export async function startManager(node: RealNode, options: readonly string[] = []): Promise<void> {
   const log = join(node.logs, 'manager.log')
-  const words = ['manager', '--address', node.address, '--data-dir', join(node.logs, 'manager'), ...options]
+  const words = [
+    'manager',
+    ...DEFAULT_WORKERS,
+    '--address',
+    node.address,
+    '--data-dir',
+    join(node.logs, 'manager'),
+    ...options,
+  ]
   const processes = new Processes(node)
   processes.start('manager', process.execPath, [bin, ...words], log)
   await eventually('the manager is ready', () => {

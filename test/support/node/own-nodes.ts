@@ -9,6 +9,7 @@ import { eventually } from '../eventually.ts'
 import { kubernetesDir } from '../kubernetes.ts'
 import { Processes } from '../processes.ts'
 import { bin } from '../tenantry.ts'
+import { DEFAULT_WORKERS } from './manager.ts'
 import { NETWORK } from './network.ts'
 import type { Plane } from './node.ts'
 
@@ -51,7 +52,15 @@ export async function ownNodes(site: Site, engine: string): Promise<OwnPlane> {
   const { address } = site
   // The node is on the manager's own machine, which tenants cannot otherwise reach.
   const egressFlags = ['--address', address, '--allow-calls', `${address}/32`]
-  await run('manager', '--kubeconfig', host, '--data-dir', join(site.dir, 'manager'), ...egressFlags)
+  await run(
+    'manager',
+    ...DEFAULT_WORKERS,
+    '--kubeconfig',
+    host,
+    '--data-dir',
+    join(site.dir, 'manager'),
+    ...egressFlags,
+  )
   const port = await nodePort(site)
   const expose = `expose.nodePort.port=${port},expose.nodePort.host=${address}`
   await tenantry('create', 'team-a', '--set', `nodes=own,${expose}`, '--engine', engine, '--timeout', '600')
