@@ -40,6 +40,12 @@ export function createUnknownFieldsError(name: string, paths: readonly string[])
   )
 }
 
+/** Returns the error itself, unless it is a strict decoding error of the API server. */
+export function explainUnknownFields(error: unknown, name: string): unknown {
+  const paths = parseUnknownFields(error)
+  return paths.length === 0 ? error : createUnknownFieldsError(name, paths)
+}
+
 function getField({ properties = {} }: Schema, key: string): Schema | undefined {
   return Object.hasOwn(properties, key) ? properties[key] : undefined
 }

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { createWriteStream, mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs'
+import { Server } from 'node:http'
+import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
@@ -10,7 +12,10 @@ import { ConnectionError } from '../../src/client/errors.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
+import { BackupServer } from '../../src/manager/backup/server.ts'
+import { HeldShards } from '../../src/manager/replicas/held-shards.ts'
 import { openOutput } from '../../src/operations/backup/output-file.ts'
+import { checkRestore } from '../../src/operations/backup/plan.ts'
 import { restoreBackup, selectBackups } from '../../src/operations/backup/restore.ts'
 import { saveAll, saveBackup } from '../../src/operations/backup/save.ts'
 import { eventually } from '../support/eventually.ts'
@@ -46,6 +51,7 @@ async function startCluster(cleanup: AsyncDisposableStack) {
     host,
     patch,
     user,
+    backup,
     restore,
     beforeTransfer,
     /** Resolves when the restore has its endpoint. It never uploads. */
@@ -288,6 +294,64 @@ test('saveBackup explains a manager that has stopped after announcing its endpoi
   const { host, user, beforeTransfer, stopManager } = await startCluster(cleanup)
   beforeTransfer(stopManager)
   await assert.rejects(saveBackup(user, await host.get('red'), new PassThrough(), 60), /before the backup was complete/)
+})
+
+/** Each makes the endpoint stale that a client has just got, as a move to another worker or replica does. */
+const MOVES = {
+  'the cluster is leaving': (t) => {
+    const handle = t.mock.method(HeldShards.prototype, 'isRunning')
+    const emit = Server.prototype.emit
+    const spy = t.mock.method(Server.prototype, 'emit', function (event, ...rest) {
+      if (event !== 'request' || !rest[0].headers['x-kubeconfig-hash']) return emit.call(this, event, ...rest)
+      spy.mock.restore()
+      handle.mock.mockImplementationOnce(() => false)
+      return emit.call(this, event, ...rest)
+    })
+  },
+  'the process has exited': (_t, server) => server.close(),
+  'a port forward closes the connection': async (t, server, port) => {
+    await server.close()
+    const forward = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1')
+    t.after(() => forward.close())
+  },
+}
+
+for (const [name, move] of Object.entries(MOVES))
+  test(`saveBackup and restoreBackup ask for the endpoint again if ${name}`, async (t) => {
+    await using cleanup = new AsyncDisposableStack()
+    const { host, user, restore, beforeTransfer } = await startCluster(cleanup)
+    const expect = t.mock.method(BackupServer.prototype, 'expect')
+    const save = async () => saveBackup(user, await host.get('red'), new PassThrough().resume(), 60)
+    for (const transfer of [save, restore]) {
+      beforeTransfer(async () => {
+        const { this: server, result } = expect.mock.calls.at(-1)
+        expect.mock.resetCalls()
+        await move(t, server, (await result).port)
+      })
+      await transfer()
+      assert.ok(expect.mock.callCount() > 0)
+    }
+  })
+
+test('saveBackup does not repeat a download that has started, which could earn a second strike', async (t) => {
+  await using cleanup = new AsyncDisposableStack()
+  const { host, user, getPlane } = await startCluster(cleanup)
+  const expect = t.mock.method(BackupServer.prototype, 'expect')
+  const backup = t.mock.method(await getPlane(), 'backup', () => {
+    expect.mock.calls[0].this.disconnect('tenantry/red')
+    return new PassThrough()
+  })
+  await assert.rejects(saveBackup(user, await host.get('red'), new PassThrough(), 60), /before the backup was complete/)
+  assert.equal(backup.mock.callCount(), 1)
+})
+
+test('checkRestore and restoreBackup suggest the key for an unknown field of a changed spec', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const { user, backup } = await startCluster(cleanup)
+  const changeSpec = (saved) => ({ ...saved, spec: { worker: 'shared' } })
+  const settings = { as: 'blue', changeSpec, timeoutSeconds: 60 }
+  for (const run of [checkRestore, restoreBackup])
+    await assert.rejects(run(user, backup, settings), /"spec\.spec" \(leave out the leading "spec"\)/)
 })
 
 for (const verb of ['backup', 'restore'])

@@ -82,6 +82,8 @@ export interface BackupServerOptions {
   /** The pod that this process runs in. */
   readonly pod?: { readonly namespace: string; readonly name: string }
   readonly log: Log
+  /** Whether a virtual cluster is moving, or has moved, to another process. @default no cluster moves */
+  isLeaving?(cluster: string): boolean
 }
 
 export class BackupServer {
@@ -160,7 +162,9 @@ export class BackupServer {
   /** Never rejects. */
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [, token = ''] = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '') ?? []
-    const transfer = this.#expected.get(sha256Hex(token))
+    const expected = this.#expected.get(sha256Hex(token))
+    // The move would end the transfer halfway, whereas a client that gets 401 asks the next process.
+    const transfer = expected !== undefined && this.#options.isLeaving?.(expected.of) === true ? undefined : expected
     const running = { of: transfer?.of, request }
     this.#running.add(running)
     try {

@@ -13,6 +13,7 @@ import { isImporting } from '../api/import.ts'
 import { ACCEPT_VERSION_ANNOTATION, MINIMUM_VERSION_ANNOTATION, RETRY_VERSION_ANNOTATION } from '../api/kubernetes.ts'
 import { WAKE_ANNOTATION } from '../api/sleep.ts'
 import {
+  BACKUP_ENDPOINT_ANNOTATION,
   CLUSTER_NAME_LABEL,
   LOST_STATE_ANNOTATION,
   MANAGER_ANNOTATION,
@@ -221,6 +222,10 @@ export function needsReconcile(event: InformerEvent<VirtualCluster>, { stateId, 
     old.metadata.deletionTimestamp !== now.metadata.deletionTimestamp ||
     isImporting(old) !== isImporting(now) ||
     isDeletionConfirmed(old.metadata) !== isDeletionConfirmed(now.metadata) ||
+    // A client has withdrawn a stale endpoint, and waits for another one.
+    (after?.[TRANSFER_ANNOTATION] !== undefined &&
+      after[BACKUP_ENDPOINT_ANNOTATION] === undefined &&
+      before?.[BACKUP_ENDPOINT_ANNOTATION] !== undefined) ||
     Object.keys(own).some((key) => after?.[key] !== before?.[key] && after?.[key] !== own[key])
   )
 }

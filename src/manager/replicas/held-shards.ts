@@ -98,6 +98,11 @@ export class HeldShards {
     )
   }
 
+  /** Whether new work may start for a virtual cluster. */
+  isRunning(cluster: string): boolean {
+    return this.#held.get(this.getUnit(cluster)) === 'running'
+  }
+
   isMovable(unit: Unit): boolean {
     return this.#held.get(unit) === 'running' && !this.workload.isPinned(unit)
   }
@@ -107,7 +112,7 @@ export class HeldShards {
    * @param work gets a signal that is aborted if the cluster should move before the work ends; a long wait must end then
    */
   run<T>(cluster: string, work: (signal: AbortSignal) => Promise<T>): Promise<T> | undefined {
-    if (this.#held.get(this.getUnit(cluster)) !== 'running' || this.#options.signal.aborted) return undefined
+    if (!this.isRunning(cluster) || this.#options.signal.aborted) return undefined
     const leaving = new AbortController()
     if (this.#abortReason !== undefined) leaving.abort(this.#abortReason)
     const done = work(leaving.signal).finally(() => this.#work.delete(entry))

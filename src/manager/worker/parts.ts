@@ -222,6 +222,7 @@ export class ManagerParts {
       host: this.host,
       dir: options.incoming,
       isDirShared: isWorker,
+      isLeaving: (cluster) => !coordinator.shards.isRunning(cluster),
       defaults: { isolation: options.isolation, rules: this.syncer.rules },
       findClass: (name) => this.classes.informer?.get('', name),
       getStates: () => this.states!,

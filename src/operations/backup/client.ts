@@ -1,6 +1,6 @@
 /** The client of the manager's backup server, which sends and receives backups: see manager/backup. */
 import { randomBytes } from 'node:crypto'
-import { request, type IncomingMessage } from 'node:http'
+import { request, type ClientRequest, type IncomingMessage } from 'node:http'
 import { hostname } from 'node:os'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -19,10 +19,14 @@ import {
   type VirtualCluster,
 } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes } from '../errors.ts'
+import { checkManagerLease } from '../manager-liveness.ts'
 import { getRemainingMs, waitFor, type Host } from '../virtual-clusters.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { ignoreNotFound, ignoreReasons } from '../../client/errors.ts'
 import { parseFields } from '../../manager/api/earlier-messages.ts'
+
+/** How many endpoints a transfer tries. A cluster can move several times in a row, as from its own worker to the isolated one. */
+const MAX_ENDPOINTS = 5
 
 /** A bearer token for the backup server, and the annotation that announces its hash to the manager. */
 export interface Ticket {
@@ -67,10 +71,15 @@ export interface BackupConnection extends AsyncDisposable {
   readonly retainsVolumes: boolean
   /** Whether the manager rejects a backup whose cluster was more isolated, except in `acceptedFields`. */
   readonly checksIsolation: boolean
-  put(file: Readable, volumes: VolumeOptions, acceptedFields: readonly string[]): Promise<void>
+  /** @param open is called for each attempt */
+  put(open: () => Readable, volumes: VolumeOptions, acceptedFields: readonly string[]): Promise<void>
 }
 
-/** Requests a transfer with an annotation, and waits until the manager announces its endpoint. @throws CliError */
+/**
+ * Requests a transfer with an annotation, and waits until the manager announces its endpoint. If the cluster moves to another
+ * worker or replica before the transfer has started, the connection follows it.
+ * @throws CliError
+ */
 export async function connectToBackupServer(
   host: Host,
   object: VirtualCluster,
@@ -78,8 +87,89 @@ export async function connectToBackupServer(
   seconds: number,
 ): Promise<BackupConnection> {
   const { namespace, name } = object.metadata as { namespace: string; name: string }
-  const expected = own.annotations[TRANSFER_ANNOTATION]
   const startedAt = performance.now()
+  let endpoint = await openEndpoint(host, object, own, seconds, startedAt)
+  const { retainsVolumes, checksIsolation } = endpoint.announced
+
+  /** A transfer that has started is never repeated: it may have ended the process, and a repeat would earn a second strike. */
+  async function send(
+    method: 'GET' | 'PUT',
+    headers: Readonly<Record<string, string>>,
+    run: (outgoing: ClientRequest) => Promise<IncomingMessage>,
+  ): Promise<IncomingMessage> {
+    for (let attempt = 1; ; attempt++) {
+      const outgoing = request({
+        host: '127.0.0.1',
+        port: endpoint.port,
+        method,
+        // Through a port forward, only the lack of the interim response tells a closed port from a process that has failed.
+        headers: { ...endpoint.headers, ...headers, expect: '100-continue' },
+        // A pooled connection would keep this process alive.
+        agent: false,
+      })
+      let status: number | undefined
+      outgoing.once('continue', () => (status = 100)).once('response', ({ statusCode }) => (status = statusCode))
+      try {
+        return await checkResponse(await run(outgoing))
+      } catch (error) {
+        outgoing.destroy()
+        const hasMoved = status === 401 || (status === undefined && isBrokenConnection(error))
+        if (!hasMoved || attempt === MAX_ENDPOINTS || (await checkManagerLease(host.client)) !== undefined) throw error
+        await withdrawEndpoint(host, object, endpoint.announced)
+        const now = await host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
+        if (now.metadata.uid !== object.metadata.uid) throw error
+        const stale = endpoint
+        endpoint = await openEndpoint(host, now, own, seconds, startedAt)
+        await stale.close()
+        // The caller has relied on these, and a manager of an earlier release lacks them.
+        const { announced } = endpoint
+        if (announced.retainsVolumes !== retainsVolumes || announced.checksIsolation !== checksIsolation) throw error
+      }
+    }
+  }
+
+  return {
+    get: () =>
+      send('GET', {}, async (outgoing) => {
+        const message = `timed out after ${seconds} s waiting for the data of virtual cluster "${name}"`
+        const hint = `Raise the timeout, or see "${host.again(`status ${name}`)}".`
+        const expire = (): void => void outgoing.destroy(new CliError(message, exitCodes.timeout, hint))
+        using _timer = setTimeout(expire, getRemainingMs(startedAt, seconds))
+        return await awaitResponse(outgoing.end())
+      }),
+    retainsVolumes: retainsVolumes === true,
+    checksIsolation: checksIsolation === true,
+    async put(open, { newVolumes, deleteNewerVolumes }, acceptedFields) {
+      const headers = {
+        'x-new-volumes': String(newVolumes),
+        'x-delete-newer-volumes': String(deleteNewerVolumes),
+        'x-accept-weaker': new URLSearchParams(acceptedFields.map((field) => ['field', field])).toString(),
+      }
+      const response = await send('PUT', headers, (outgoing) => upload(outgoing, open()))
+      response.resume()
+    },
+    [Symbol.asyncDispose]: () => endpoint.close(),
+  }
+}
+
+interface OpenEndpoint {
+  readonly announced: BackupEndpoint
+  /** The local port that reaches it. */
+  readonly port: number
+  /** They authorize the transfer. */
+  readonly headers: Readonly<Record<string, string>>
+  close(): PromiseLike<void>
+}
+
+async function openEndpoint(
+  host: Host,
+  object: VirtualCluster,
+  own: Ticket,
+  seconds: number,
+  startedAt: number,
+): Promise<OpenEndpoint> {
+  const { namespace, name } = object.metadata as { namespace: string; name: string }
+  const expected = own.annotations[TRANSFER_ANNOTATION]
   let backupEndpoint: BackupEndpoint | 'taken'
   for (let now = object; ; now = await host.client.get(resources.virtualclusters, name, { namespace })) {
     if (now.metadata.annotations?.[TRANSFER_ANNOTATION] !== expected)
@@ -115,40 +205,26 @@ export async function connectToBackupServer(
       exitCodes.failed,
       'Try again. If the error persists, something else is editing the VirtualCluster object.',
     )
-  const headers = { authorization: `Bearer ${own.token}`, 'x-kubeconfig-hash': known }
   const [port, close] = await openLocalPort(host, backupEndpoint)
-  // A pooled connection would keep this process alive.
-  const at = { host: '127.0.0.1', port, headers, agent: false } as const
-  return {
-    async get() {
-      const outgoing = request({ ...at, method: 'GET' }).end()
-      const message = `timed out after ${seconds} s waiting for the data of virtual cluster "${name}"`
-      const hint = `Raise the timeout, or see "${host.again(`status ${name}`)}".`
-      const expire = (): void => void outgoing.destroy(new CliError(message, exitCodes.timeout, hint))
-      using _timer = setTimeout(expire, getRemainingMs(startedAt, seconds))
-      return await checkResponse(await awaitResponse(outgoing))
-    },
-    retainsVolumes: backupEndpoint.retainsVolumes === true,
-    checksIsolation: backupEndpoint.checksIsolation === true,
-    async put(file, { newVolumes, deleteNewerVolumes }, acceptedFields) {
-      const accepted = new URLSearchParams(acceptedFields.map((field) => ['field', field])).toString()
-      const options = { 'x-new-volumes': String(newVolumes), 'x-delete-newer-volumes': String(deleteNewerVolumes) }
-      const outgoing = request({
-        ...at,
-        method: 'PUT',
-        headers: { ...headers, ...options, 'x-accept-weaker': accepted },
-      })
-      const response = awaitResponse(outgoing)
-      // The server may reject the request before the upload has finished.
-      const sent = pipeline(file, outgoing).catch((error: unknown) => error)
-      const first = await Promise.race([
-        response,
-        sent.then((error) => (error === undefined ? response : Promise.race([response, rejectAfterDelay(error)]))),
-      ])
-      ;(await checkResponse(first)).resume()
-    },
-    [Symbol.asyncDispose]: close,
-  }
+  const headers = { authorization: `Bearer ${own.token}`, 'x-kubeconfig-hash': known }
+  return { announced: backupEndpoint, port, headers, close }
+}
+
+/** Makes the process that has the cluster now announce its endpoint, unless that has happened already. */
+function withdrawEndpoint(host: Host, object: VirtualCluster, stale: BackupEndpoint): Promise<void> {
+  const annotations = { [BACKUP_ENDPOINT_ANNOTATION]: JSON.stringify(stale) }
+  const seen = { ...object, metadata: { ...object.metadata, annotations } }
+  return replaceAnnotations(host.client, resources.virtualclusters, seen, BACKUP_ENDPOINT_ANNOTATION)
+}
+
+async function upload(outgoing: ClientRequest, file: Readable): Promise<IncomingMessage> {
+  const response = awaitResponse(outgoing)
+  // The server may reject the request before the upload has finished.
+  const sent = pipeline(file, outgoing).catch((error: unknown) => error)
+  return Promise.race([
+    response,
+    sent.then((error) => (error === undefined ? response : Promise.race([response, rejectAfterDelay(error)]))),
+  ])
 }
 
 export const isBrokenConnection = (error: unknown): boolean =>
@@ -160,7 +236,7 @@ async function rejectAfterDelay(error: unknown): Promise<never> {
   throw error
 }
 
-function awaitResponse(outgoing: ReturnType<typeof request>): Promise<IncomingMessage> {
+function awaitResponse(outgoing: ClientRequest): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     outgoing.once('response', resolve)
     outgoing.once('error', reject)

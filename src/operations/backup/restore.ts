@@ -199,12 +199,12 @@ export async function restoreBackup(
     // The manager recognizes a copy by a header that names another cluster.
     const needsOtherName = copy && name === from.name && namespace === from.namespace
     const sent = needsOtherName ? { ...head, virtualCluster: { ...from, name: `${name}.original` } } : head
-    const bytes =
+    const open = () =>
       alone && skipped.size === 0 && !needsOtherName
         ? createReadStream(file)
         : compressBackup(readBackupLines(file, index, sent, skipped))
     stage = copy ? 'filling' : 'uploading'
-    await server.put(bytes, { newVolumes, deleteNewerVolumes }, target.acceptedFields)
+    await server.put(open, { newVolumes, deleteNewerVolumes }, target.acceptedFields)
     stage = 'uploaded'
   } catch (error) {
     const isDeleted = await target?.undo().catch(() => false)

@@ -15,6 +15,7 @@ import { diffObjects, type Difference } from '../../syncer/explain/differences.t
 import { CliError, exitCodes, isUnserved } from '../errors.ts'
 import { postCluster, recreateOnHost } from '../new-cluster.ts'
 import { undoCreation } from '../undo-creation.ts'
+import { explainUnknownFields } from '../unknown-fields.ts'
 import { getVirtualCluster, waitFor, type Host } from '../virtual-clusters.ts'
 import { cancelTransfer, hasData, isRestoreRequested, type Ticket } from './client.ts'
 import { checkHost, reportPrediction, type HostCheck } from './host-check.ts'
@@ -120,7 +121,7 @@ export async function checkTarget(host: Host, request: RestoreRequest): Promise<
     if (checks.missing.length === 0)
       await postCluster(host, buildVirtualCluster(request), true).catch((error: unknown) => {
         // The creation reports or retries any other failure.
-        if (error instanceof StatusError && [400, 403, 422].includes(error.code)) throw error
+        if (error instanceof StatusError && [400, 403, 422].includes(error.code)) throw explainUnknownFields(error, request.name)
       })
     return undefined
   }
@@ -155,7 +156,7 @@ export async function prepareTarget(host: Host, request: RestoreRequest): Promis
     const checks = await runHostChecks(host, request)
     await setUpHost(host, checks.missing)
     await recreateOnHost(host, wanted, request.timeoutSeconds).catch((error: unknown) => {
-      throw copy && isReason(error, 'AlreadyExists') ? createExistsError(wanted) : error
+      throw copy && isReason(error, 'AlreadyExists') ? createExistsError(wanted) : explainUnknownFields(error, name)
     })
     const object = await find()
     return {
