@@ -66,9 +66,10 @@ test('a quarantine stops restores, and backups too at its last level, until it i
   using cli = new Tenantry()
   writeFileSync(host.path('kubeconfig'), host.kubeconfig)
   const expect = async (words, rejection) => {
-    const { code, stderr } = await cli.run(`${words} --kubeconfig ${host.path('kubeconfig')}`)
+    const { code, stdout, stderr } = await cli.run(`${words} --kubeconfig ${host.path('kubeconfig')}`)
     assert.equal(code, rejection ? 1 : 0, stderr)
     if (rejection) assert.match(stderr, rejection)
+    return stdout
   }
   const patch = (body, more) =>
     host.client.patch(resources.virtualclusters, 'a', { type: 'merge', body }, { ...at, ...more })
@@ -77,6 +78,8 @@ test('a quarantine stops restores, and backups too at its last level, until it i
   await host.phase('a', 'Running')
   await stopSyncByQuarantine(host, 'a')
   await waitForReason(host, 'a', 'SyncStopped')
+  assert.match(await expect('list'), /Running .* quarantined \(SyncStopped\)/)
+  assert.match(await expect('status a'), /^Engine: +packed \(overridden/m)
   await expect(`backup a -o ${host.path('first')}`)
   await expect(restore, /allows no restore/)
 

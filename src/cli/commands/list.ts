@@ -124,7 +124,13 @@ function describeReason(object: VirtualCluster): string {
   // The condition Ready of a stopped cluster does not mention an invalid spec.
   const isStopped = status.phase === 'Paused' || status.phase === 'Sleeping'
   const spec = isStopped ? status.conditions?.find(({ type }) => type === 'SpecValid') : undefined
-  const text = [cause, spec].flatMap((condition) => condition?.message.replaceAll('\n', ' ') ?? []).join('; ')
+  // These leave the phase at Running.
+  const worker = status.conditions?.find(({ type }) => type === 'WorkerApplied')
+  const quarantine = status.conditions?.find((one) => one.type === 'Quarantined' && one.status === 'True')
+  const text = [
+    ...[cause, spec, worker].flatMap((condition) => condition?.message.replaceAll('\n', ' ') ?? []),
+    ...(quarantine === undefined ? [] : [`it is quarantined (${quarantine.reason}); see "tenantry status"`]),
+  ].join('; ')
   return text.length > MAX_REASON_LENGTH ? `${text.slice(0, MAX_REASON_LENGTH)}… see "tenantry status"` : text
 }
 

@@ -1,6 +1,11 @@
 import { resources } from '../../client/resources.ts'
 import type { Client } from '../../client/contract.ts'
-import { getShownEngine, getShownVersion, getShownWorker } from '../../manager/api/engine-name.ts'
+import {
+  getShownEngine,
+  getShownVersion,
+  getShownWorker,
+  listOverriddenSettings,
+} from '../../manager/api/engine-name.ts'
 import { listUnappliedPaths } from '../../manager/api/spec-in-force.ts'
 import { describeServer } from '../../manager/api/kubernetes.ts'
 import { printAuditWarning } from '../../operations/audit-notes.ts'
@@ -44,6 +49,8 @@ export const command: Command = {
       const version = getShownVersion(object)
       const unstarted = object.status?.version === undefined ? ' (not started yet)' : ''
       const unapplied = listUnappliedPaths(object).join(', ')
+      const note = (setting: 'engine' | 'worker'): string =>
+        listOverriddenSettings(object).includes(setting) ? ' (overridden for now; see the condition Quarantined)' : ''
       const quota = listQuotaUsage(object)
       print(readString(input, 'output'), { ...summarizeCluster(object), onHost }, () =>
         [
@@ -53,9 +60,9 @@ export const command: Command = {
           ...(unapplied === '' ? [] : [`Unapplied:  the edits of ${unapplied}; see the condition SpecValid`]),
           `Endpoint:   ${object.status?.endpoint ?? '<none>'}`,
           ...(object.spec.className ? [`Class:      ${object.spec.className}`] : []),
-          `Engine:     ${getShownEngine(object)}`,
+          `Engine:     ${getShownEngine(object)}${note('engine')}`,
           ...(version === undefined ? [] : [`API server: ${describeServer({ version })}${unstarted}`]),
-          `Worker:     ${getShownWorker(object)}`,
+          `Worker:     ${getShownWorker(object)}${note('worker')}`,
           `Placement:  ${object.spec.placement}`,
           `Node view:  ${object.spec.nodeView}`,
           `Weight:     ${getEffectiveSpec(object).weight}`,

@@ -1,6 +1,6 @@
 import { getEffectiveSpec } from './effective-spec.ts'
 import type { UpstreamServer } from './kubernetes.ts'
-import { getQuarantineLevel } from './quarantine.ts'
+import { findLatestBlame, getQuarantineLevel, isQuarantined } from './quarantine.ts'
 import { revertUnappliedEdits } from './spec-in-force.ts'
 import type { VirtualCluster } from './virtual-cluster.ts'
 import type { WorkerChoice } from './worker.ts'
@@ -31,6 +31,15 @@ export function getShownEngine(object: VirtualCluster): string {
 export function getShownWorker(object: VirtualCluster): WorkerChoice {
   const isUnapplied = object.status?.conditions?.some(({ type }) => type === 'WorkerApplied') === true
   return isUnapplied ? 'shared' : (getEffectiveSpec(revertUnappliedEdits(object)).worker ?? 'shared')
+}
+
+/** Lists the shown settings that do not apply now, because of a suspicion, a strike or a quarantine. */
+export function listOverriddenSettings(object: VirtualCluster): ('engine' | 'worker')[] {
+  const hasWorkers = findLatestBlame(object.status?.quarantine)?.worker !== undefined
+  return [
+    ...(isQuarantined(object) && !getShownEngine(object).endsWith('dedicated') ? (['engine'] as const) : []),
+    ...(hasWorkers && getShownWorker(object) === 'shared' ? (['worker'] as const) : []),
+  ]
 }
 
 /** Whether the spec or the class asks for a worker of its own. An edit that is not in force can only add that wish. */

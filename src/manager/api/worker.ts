@@ -15,4 +15,4 @@ export const NO_WORKERS_MESSAGE =
   'spec.worker is dedicated, but the manager runs in one process; run "tenantry manager" with --processes 2 or more (the installation option processes), or set spec.worker to shared'
 
 export const NO_MEMORY_MESSAGE =
-  "spec.worker is dedicated, but the manager has no memory left for another worker; raise the manager's memory limit, pause or delete other virtual clusters, or set spec.worker to shared"
+  "spec.worker is dedicated, but the manager has no memory left for another worker; raise the manager's memory limit, lower its --processes, pause or delete other virtual clusters, or set spec.worker to shared"

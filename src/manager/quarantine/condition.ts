@@ -16,10 +16,10 @@ const WORK: Record<Strike['work'], string> = {
   Reconcile: 'reconciliation',
 }
 const EFFECTS = {
-  isolated: ['Isolated', 'its control plane is dedicated, and spec.init and restores are stopped'],
+  isolated: ['Isolated', 'its control plane is dedicated, and spec.init, forks and restores are stopped'],
   unsynced: [
     'SyncStopped',
-    'its control plane is dedicated and nothing is synced, and spec.init and restores are stopped',
+    'its control plane is dedicated and nothing is synced, and spec.init, forks and restores are stopped',
   ],
   stopped: ['Stopped', 'its control plane, its sync, spec.init, backups and restores are stopped'],
 } as const
@@ -66,6 +66,9 @@ function describeIncident({ time, worker, blocks }: Suspicion): string {
 }
 
 function describeSuspicion(suspicion: Suspicion): string {
-  const end = suspicion.worker === undefined ? 'if the manager keeps running' : 'within an hour'
+  const end =
+    suspicion.worker === undefined
+      ? 'if the manager keeps running'
+      : 'within an hour, and until then the virtual cluster stays out of the shared workers'
   return `${describeIncident(suspicion)}; the suspicion ends by itself ${end}`
 }

@@ -121,7 +121,8 @@ export async function checkTarget(host: Host, request: RestoreRequest): Promise<
     if (checks.missing.length === 0)
       await postCluster(host, buildVirtualCluster(request), true).catch((error: unknown) => {
         // The creation reports or retries any other failure.
-        if (error instanceof StatusError && [400, 403, 422].includes(error.code)) throw explainUnknownFields(error, request.name)
+        if (error instanceof StatusError && [400, 403, 422].includes(error.code))
+          throw explainUnknownFields(error, request.name)
       })
     return undefined
   }
