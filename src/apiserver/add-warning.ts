@@ -1,6 +1,6 @@
 /** Collects the warnings of a request. The Warning header holds 4 KiB, so more or longer ones would never be sent. */
+import { MAX_WARNINGS } from '../machinery/field.ts'
 
-const MAX_WARNINGS = 512
 /** One more than the header holds, so that the header still shortens the warning. */
 const MAX_WARNING_LENGTH = 4097
 

@@ -112,6 +112,8 @@ export function key(parent: string, name: string): string {
   return `${parent}[${name}]`
 }
 
+/** The distinct warnings that one response reports. */
+export const MAX_WARNINGS = 512
 /** The errors that one response reports. A body of a few megabytes can have a million. */
 export const MAX_ERRORS = 1000
 /** The text of the errors that one response reports. Many errors may share one long path or quote one long value. */

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import { evaluate, violationText } from '../../machinery/podsecurity/evaluate.ts'
 import { compareLevels, policyOf, standardText, type Standard } from '../../machinery/podsecurity/policy.ts'
+import { createNameLookup } from '../../machinery/lookups.ts'
 import type { PodRequest } from '../metrics/admission.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import { aggregate, admissionDenied } from './errors.ts'
@@ -132,8 +133,9 @@ function isSignificant(pod: KubeObject, old: KubeObject): boolean {
     const [now, before] = [list(pod, field), list(old, field)]
     if (now.length !== before.length || now.some(({ image }, i) => image !== before[i]!.image)) return true
   }
+  const findOld = createNameLookup(list(old, 'ephemeralContainers'))
   return list(pod, 'ephemeralContainers').some(({ name, image }) => {
-    const before = list(old, 'ephemeralContainers').find((one) => one.name === name)
+    const before = findOld(name)
     return before === undefined || before.image !== image
   })
 }

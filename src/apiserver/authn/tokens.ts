@@ -1,5 +1,6 @@
 /** Issues and authenticates the service account tokens of one cluster. */
 import { createHash } from 'node:crypto'
+import { createIncludes } from '../../machinery/lookups.ts'
 import type { TokenObserver, TokenResult, TokenSource } from './bearer.ts'
 import type { BoundObjects } from './bound.ts'
 import { validateClaims, buildClaims, readClaims, userOf, type ClaimsRequest, type TokenClaims } from './claims.ts'
@@ -66,7 +67,7 @@ export class ServiceAccountTokens implements TokenSource {
   check(token: string, wanted: readonly string[] = this.audiences, observer?: TokenObserver): TokenResult {
     const claims = this.#verified(token)
     if (typeof claims === 'string') return { problem: claims }
-    const audiences = wanted.filter((audience) => claims.aud.includes(audience))
+    const audiences = wanted.filter(createIncludes(claims.aud))
     if (audiences.length === 0) {
       const lists = [claims.aud, wanted].map((list) => `[${list.map((one) => JSON.stringify(one)).join(' ')}]`)
       return { problem: `token audiences ${lists[0]} is invalid for the target audiences ${lists[1]}` }

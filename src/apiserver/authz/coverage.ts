@@ -26,16 +26,15 @@ export function* missingPermissions(
   limit = 2_000_000,
 ): Steps<PolicyRule[]> {
   const missing: PolicyRule[] = []
-  const stars = held.filter(({ verbs, resourceNames }) => verbs.includes('*') && (resourceNames ?? none).length === 0)
+  const coversWhole = createWildcardTest(held)
   // Comparing with a rule takes longer if the rule has long lists.
   const pairs = held.reduce((sum, rule) => sum + 1 + (Object.values(rule).flat().length >> 4), 0)
   let budget = limit
   let work = 0
   let missingCharacters = 0
   for (const rule of wanted) {
-    work += stars.length
     // One owner rule that covers the rule as a whole covers each part.
-    if (stars.some((owner) => coversWhole(owner, rule))) continue
+    if (coversWhole(rule)) continue
     for (const part of breakdown(rule)) {
       budget -= pairs + 1
       if (budget < 0) {
@@ -72,12 +71,19 @@ function* breakdown(rule: PolicyRule): Generator<PolicyRule> {
 }
 
 /** The cheap case: an owner rule with wildcards for all verbs and names. */
-function coversWhole(owner: PolicyRule, rule: PolicyRule): boolean {
-  const resources = (owner.apiGroups ?? none).includes('*') && (owner.resources ?? none).includes('*')
-  const urls = (owner.nonResourceURLs ?? none).includes('*')
-  const wantsResources = (rule.apiGroups ?? none).length > 0 && (rule.resources ?? none).length > 0
-  const wantsUrls = (rule.nonResourceURLs ?? none).length > 0
-  return (!wantsResources || resources) && (!wantsUrls || urls)
+function createWildcardTest(held: readonly PolicyRule[]): (rule: PolicyRule) => boolean {
+  const stars = held.filter(({ verbs, resourceNames }) => verbs.includes('*') && (resourceNames ?? none).length === 0)
+  const hasAllUrls = (owner: PolicyRule): boolean => (owner.nonResourceURLs ?? none).includes('*')
+  const forResources = stars.filter(
+    (owner) => (owner.apiGroups ?? none).includes('*') && (owner.resources ?? none).includes('*'),
+  )
+  const [urls, both] = [stars.some(hasAllUrls), forResources.some(hasAllUrls)]
+  return (rule) => {
+    const wantsResources = (rule.apiGroups ?? none).length > 0 && (rule.resources ?? none).length > 0
+    const wantsUrls = (rule.nonResourceURLs ?? none).length > 0
+    if (wantsResources) return wantsUrls ? both : forResources.length > 0
+    return wantsUrls ? urls : stars.length > 0
+  }
 }
 
 function covers(owner: PolicyRule, part: PolicyRule): boolean {

@@ -4,6 +4,7 @@
  *
  * Requests of the levels exempt, system, node-high and leader-election, except lists, have a separate queue.
  */
+import { createIncludes } from '../../machinery/lookups.ts'
 import { flowSchemas } from '../bootstrap/flowcontrol.ts'
 import { metaOf, objectOf, type Attributes } from '../contract.ts'
 import type { Range } from '../../store/contract.ts'
@@ -44,7 +45,8 @@ export class FlowClassifier {
 
   classify(attributes: Attributes): Flow {
     const schemas = (this.#schemas ??= this.#read())
-    const schema = schemas.find((each) => schemaMatches(each, attributes)) ?? mandatory('catch-all')
+    const isInGroup = createIncludes(attributes.user.groups)
+    const schema = schemas.find((each) => schemaMatches(each, attributes, isInGroup)) ?? mandatory('catch-all')
     let flow = this.#flows.get(schema.name)
     if (flow === undefined) this.#flows.set(schema.name, (flow = this.#flowOf(schema)))
     return flow

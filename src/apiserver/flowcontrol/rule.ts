@@ -57,19 +57,26 @@ export function compareSchemas(a: FlowSchema, b: FlowSchema): number {
   return a.precedence - b.precedence || (a.name < b.name ? -1 : 1)
 }
 
-export function schemaMatches({ rules }: FlowSchema, attributes: Attributes): boolean {
+type GroupTest = (group: string) => boolean
+
+/** @param isInGroup tests the groups of the request's user */
+export function schemaMatches({ rules }: FlowSchema, attributes: Attributes, isInGroup: GroupTest): boolean {
   return rules.some(
     (rule) =>
-      (rule.subjects ?? []).some((subject) => subjectMatches(subject, attributes.user)) &&
+      (rule.subjects ?? []).some((subject) => subjectMatches(subject, attributes.user, isInGroup)) &&
       (attributes.resource === undefined
         ? (rule.nonResourceRules ?? []).some((each) => pathMatches(each, attributes))
         : (rule.resourceRules ?? []).some((each) => resourceMatches(each, attributes))),
   )
 }
 
-function subjectMatches({ kind, user, group, serviceAccount }: Subject, { name, groups }: UserInfo): boolean {
+function subjectMatches(
+  { kind, user, group, serviceAccount }: Subject,
+  { name }: UserInfo,
+  isInGroup: GroupTest,
+): boolean {
   if (kind === 'User') return user !== undefined && (user.name === '*' || user.name === name)
-  if (kind === 'Group') return group !== undefined && (group.name === '*' || groups.includes(group.name))
+  if (kind === 'Group') return group !== undefined && (group.name === '*' || isInGroup(group.name))
   if (kind !== 'ServiceAccount' || serviceAccount === undefined) return false
   const full = accountUsername(serviceAccount.namespace, serviceAccount.name)
   return serviceAccount.name === '*' ? name.startsWith(full.slice(0, -1)) : name === full

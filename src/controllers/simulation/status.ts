@@ -1,5 +1,4 @@
 /** Computes the status of a simulated pod at a point in time. Pure. */
-import { findCondition } from '../conditions.ts'
 import type { Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../objects.ts'
 import { flagAnnotation, numberAnnotation } from './annotations.ts'
 import { behaviourOf } from './behaviour.ts'
@@ -7,6 +6,7 @@ import type { ConfigState } from './config-waits.ts'
 import { type ContainerSnapshot, containerStateAt, type Restart, type Run } from './timeline.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 import { getTransitionTime, type Condition } from '../../machinery/conditions.ts'
+import { createTypeLookup } from '../../machinery/lookups.ts'
 
 export interface Placement {
   readonly podIP: string
@@ -252,8 +252,9 @@ function conditionsOf(pod: Pod, summary: Summary, now: number): Condition[] {
         ? { reason: 'PodFailed' }
         : { reason: 'ContainersNotReady', message: `containers with unready status: [${unready.join(' ')}]` }
   const containersReady = unready.length === 0 && phase === 'Running'
+  const findBefore = createTypeLookup(before)
   const gates = (pod.spec.readinessGates ?? []).filter(
-    ({ conditionType }) => findCondition(before, conditionType)?.status !== 'True',
+    ({ conditionType }) => findBefore(conditionType)?.status !== 'True',
   )
   const incomplete = summary.init.filter(({ status }) => !status.ready && status.started !== true)
   const init = incomplete.map(({ status }) => status.name).join(' ')
@@ -278,7 +279,7 @@ function conditionsOf(pod: Pod, summary: Summary, now: number): Condition[] {
         ...(pod.metadata.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
         status,
         lastProbeTime: null,
-        lastTransitionTime: getTransitionTime(findCondition(before, type), status, timestamp(now)),
+        lastTransitionTime: getTransitionTime(findBefore(type), status, timestamp(now)),
         // A finished pod is Initialized, and its Ready condition gives the reason.
         ...(ok ? (type === 'Initialized' && phase === 'Succeeded' ? { reason: 'PodCompleted' } : {}) : reason),
       }

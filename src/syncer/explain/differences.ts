@@ -1,7 +1,7 @@
 /** Computes a field-by-field diff of two objects. */
 import { equalJson } from '../../machinery/equality.ts'
 import { isObject } from '../../machinery/json-value.ts'
-import { listMissing } from '../translate/lookups.ts'
+import { listMissing } from '../../machinery/lookups.ts'
 
 export interface Difference {
   /** A path such as `spec.containers[web].image`. List items are identified by name if they have one. */

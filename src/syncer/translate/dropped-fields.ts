@@ -1,7 +1,7 @@
 /**
  * Finds the fields that the host dropped. An API server silently drops fields that it does not know or has disabled.
  */
-import { createLookup } from './lookups.ts'
+import { createLookup } from '../../machinery/lookups.ts'
 
 /** Returns the paths of requested fields that are missing, such as `spec.hostUsers`. Empty values are ignored. */
 export function findDroppedFields(requested: unknown, stored: unknown, path: string): string[] {

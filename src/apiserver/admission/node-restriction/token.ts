@@ -66,6 +66,7 @@ function usesAudience(
     if (claim === undefined) return undefined
     return find('', 'persistentvolumes', '', claim['spec']?.volumeName ?? '')?.['spec']?.csi?.driver
   }
+  const checked = new Set<string>()
   for (const volume of (pod['spec']?.volumes ?? []) as readonly Volume[]) {
     const sources = volume.projected?.sources ?? []
     const token = sources.some(
@@ -74,8 +75,12 @@ function usesAudience(
     )
     if (token) return { used: true, failed }
     const name = driverOf(volume)
-    const driver = name === undefined || name === '' ? undefined : find('storage.k8s.io', 'csidrivers', '', name)
-    const requests = (driver?.['spec']?.tokenRequests ?? []) as readonly { readonly audience?: string }[]
+    if (name === undefined || name === '' || checked.has(name)) continue
+    const driver = find('storage.k8s.io', 'csidrivers', '', name)
+    // A missing driver is reported for each volume.
+    if (driver === undefined) continue
+    checked.add(name)
+    const requests = (driver['spec']?.tokenRequests ?? []) as readonly { readonly audience?: string }[]
     if (requests.some((one) => (one.audience ?? '') === audience)) return { used: true, failed }
   }
   return { used: false, failed }

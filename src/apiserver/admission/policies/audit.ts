@@ -15,7 +15,7 @@ export interface ValidationFailure {
 
 export class AuditAnnotations {
   readonly #sink: AuditSink | undefined
-  readonly #values = new Map<string, string[]>()
+  readonly #values = new Map<string, Set<string>>()
   readonly #failures: ValidationFailure[] = []
 
   /** Without an audit sink, nothing is recorded. */
@@ -28,9 +28,7 @@ export class AuditAnnotations {
     if (this.#sink === undefined) return
     const bytes = Buffer.from(value)
     const text = bytes.length > MOST_VALUE_BYTES ? bytes.toString('utf8', 0, MOST_VALUE_BYTES) : value
-    const list = this.#values.get(key)
-    if (list === undefined) this.#values.set(key, [text])
-    else if (!list.includes(text)) list.push(text)
+    this.#values.set(key, (this.#values.get(key) ?? new Set<string>()).add(text))
   }
 
   /** Records a failed validation of a binding with the action Audit. */
@@ -39,7 +37,7 @@ export class AuditAnnotations {
   }
 
   publish(): void {
-    for (const [key, values] of this.#values) this.#sink?.annotate(key, values.join(', '))
+    for (const [key, values] of this.#values) this.#sink?.annotate(key, [...values].join(', '))
     if (this.#failures.length > 0) this.#sink?.annotate(FAILURES, JSON.stringify(this.#failures))
   }
 }

@@ -2,6 +2,7 @@
 import { child, duplicate, forbidden, index, invalid, notSupported, required } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { CERTIFICATE_USAGES, readRequest } from '../../pki/request.ts'
+import { unique } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import type { KindRules } from '../contract.ts'
 import { isSet, listOf, same } from '../json.ts'
@@ -24,9 +25,8 @@ function validate(csr: Json, old?: Json): FieldError[] {
     for (const [i, usage] of usages.entries()) {
       if (!USAGES.includes(usage)) out.push(notSupported(index('spec.usages', i), usage, USAGES))
     }
-    for (const [i, usage] of usages.entries()) {
-      if (usages.indexOf(usage) < i) out.push(duplicate(index('spec.usages', i), usage))
-    }
+    const seen = new Set<string>()
+    for (const [i, usage] of usages.entries()) unique(seen, usage, index('spec.usages', i), out)
   }
   const signer: string = spec.signerName ?? ''
   if (signer === LEGACY && before?.signerName !== LEGACY) {
@@ -84,12 +84,13 @@ function validateConditions(csr: Json, old: Json, out: Errors): void {
   const before = listOf(old.status?.conditions)
   const had = (list: readonly Json[], type: string): boolean => ofType(list, type).length > 0
   const both = had(before, 'Approved') && had(before, 'Denied')
+  const hadUntyped = had(before, '')
   const repeated = new Set(before.map(({ type }) => type as string)).size < before.length
   const seen = new Set<string>()
   for (const [i, { type = '', status = '' }] of conditions.entries()) {
     const at = index(path, i)
     const allowed = VERDICTS.includes(type as string) ? ['True'] : ['False', 'True', 'Unknown']
-    if (type === '' && !had(before, '')) out.push(required(child(at, 'type')))
+    if (type === '' && !hadUntyped) out.push(required(child(at, 'type')))
     if (status === '') out.push(required(child(at, 'status')))
     else if (!allowed.includes(status as string)) out.push(notSupported(child(at, 'status'), status, allowed))
     const other = type === 'Approved' ? 'Denied' : type === 'Denied' ? 'Approved' : undefined

@@ -1,5 +1,5 @@
 /** LimitRanges and ResourceQuotas. */
-import { child, duplicate, forbidden, index, invalid, key as keyed, required } from '../../field.ts'
+import { child, duplicate, forbidden, index, invalid, key as keyed, MAX_ERRORS, required } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { isQualifiedName } from '../../names.ts'
 import { compareQuantities, parseQuantity, quantityMilli, quantityOf } from '../../quantity.ts'
@@ -176,14 +176,34 @@ function quotaSpec(spec: Json, out: Errors): void {
     .map(([name]) => name)
     .filter(isQuotaResource)
   const scopes: readonly string[] = listOf(spec.scopes)
+  const checkCoverage = createCoverageCheck(hard, 'spec.scopes', scopes, out)
+  let unsupported: FieldError | undefined
   for (const scope of scopes) {
-    if (!SCOPES.includes(scope)) out.push(invalid('spec.scopes', scopes, 'unsupported scope'))
-    for (const name of hard) {
-      if (!scopeCovers(scope, name)) out.push(invalid('spec.scopes', scopes, 'unsupported scope applied to resource'))
-    }
+    if (SCOPES.includes(scope)) checkCoverage(scope)
+    else out.push((unsupported ??= invalid('spec.scopes', scopes, 'unsupported scope')))
   }
   conflicts(new Set(scopes), 'spec.scopes', scopes, out)
   if (isSet(spec.scopeSelector)) scopeSelector(spec, hard, out)
+}
+
+/**
+ * Returns a check that reports one error for each resource that a supported scope does not cover. The error quotes all
+ * scopes, so it is built once, and it is repeated only as often as a response can use.
+ */
+function createCoverageCheck(
+  hard: readonly string[],
+  path: string,
+  errorValue: Json,
+  out: Errors,
+): (scope: string) => void {
+  const counts = new Map<string, number>()
+  let error: FieldError | undefined
+  return (scope) => {
+    const count = counts.get(scope) ?? hard.filter((name) => !scopeCovers(scope, name)).length
+    counts.set(scope, count)
+    for (let i = 0; i < count && out.length < MAX_ERRORS; i++)
+      out.push((error ??= invalid(path, errorValue, 'unsupported scope applied to resource')))
+  }
 }
 
 function conflicts(set: ReadonlySet<string>, path: string, errorValue: Json, out: Errors): void {
@@ -202,11 +222,10 @@ function scopeSelector(spec: Json, hard: readonly string[], out: Errors): void {
       Values: r.values ?? null,
     })),
   }
+  const checkCoverage = createCoverageCheck(hard, path, errorValue, out)
   for (const { scopeName = '', operator = '', values } of expressions) {
     if (!SCOPES.includes(scopeName)) out.push(invalid(child(path, 'scopeName'), scopeName, 'unsupported scope'))
-    for (const name of hard) {
-      if (!scopeCovers(scopeName, name)) out.push(invalid(path, errorValue, 'unsupported scope applied to resource'))
-    }
+    else checkCoverage(scopeName)
     const operatorPath = child(path, 'operator')
     if (EXISTS_ONLY.includes(scopeName) && operator !== 'Exists') {
       const detail =
@@ -248,7 +267,7 @@ export const resourceQuotaRules: KindRules = {
   validateUpdate: (quota, old) => {
     const now: readonly string[] = listOf((quota['spec'] as Json)?.scopes)
     const before: readonly string[] = listOf((old['spec'] as Json)?.scopes)
-    const equal = now.every((scope) => before.includes(scope)) && before.every((scope) => now.includes(scope))
+    const equal = new Set(now).symmetricDifference(new Set(before)).size === 0
     return equal ? [] : [invalid('spec.scopes', (quota['spec'] as Json)?.scopes, 'field is immutable')]
   },
   validateStatus: (quota) => {

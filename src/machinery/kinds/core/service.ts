@@ -3,6 +3,7 @@ import { child, duplicate, forbidden, index, invalid, key as keyed, required } f
 import type { FieldError } from '../../field.ts'
 import { isCidr, isIp, parseAddress } from '../../ip.ts'
 import { isPortNumber } from '../../names.ts'
+import { createIncludes } from '../../lookups.ts'
 import { dnsLabel, dnsSubdomain, each, oneOf, qualifiedName, requiredOneOf, unique } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import type { KindRules } from '../contract.ts'
@@ -51,10 +52,10 @@ function validate(service: Json, old?: Json): FieldError[] {
   requiredOneOf(spec.sessionAffinity, ['ClientIP', 'None'], 'spec.sessionAffinity', out)
   sessionAffinity(spec, out)
   if (spec.type !== 'ExternalName') out.push(...clusterIps(spec, old?.spec))
-  const knownIps = listOf(old?.spec?.externalIPs)
+  const isKnownIp = createIncludes(listOf(old?.spec?.externalIPs))
   listOf(spec.externalIPs).forEach((ip, i) => {
     const at = index('spec.externalIPs', i)
-    const messages = knownIps.includes(ip) ? [] : isIp(String(ip))
+    const messages = isKnownIp(ip) ? [] : isIp(String(ip))
     if (messages.length > 0) each(messages, at, ip, out)
     else endpointIp(String(ip), at, out)
   })
@@ -153,10 +154,10 @@ function sourceRanges(service: Json, old: Json, out: Errors): void {
   if (ranges.length > 0) {
     const path = 'spec.LoadBalancerSourceRanges'
     if (spec.type !== 'LoadBalancer') out.push(forbidden(path, detail))
-    const known = listOf(old?.spec?.loadBalancerSourceRanges).map((range) => String(range).trim())
+    const isKnown = createIncludes(listOf(old?.spec?.loadBalancerSourceRanges).map((range) => String(range).trim()))
     ranges.forEach((range, i) => {
       const text = range.trim()
-      if (!known.includes(text)) each(isCidr(text), index(path, i), text, out)
+      if (!isKnown(text)) each(isCidr(text), index(path, i), text, out)
     })
   } else if (annotation !== undefined) {
     const path = keyed('metadata.annotations', SOURCE_RANGES)
@@ -231,10 +232,10 @@ function loadBalancerStatus(status: Json, old: Json, type: string, out: Errors):
     out.push(forbidden(path, "may only be used when `spec.type` is 'LoadBalancer'"))
     return
   }
-  const known = listOf(old?.ingress).map((ingress) => ingress.ip)
+  const isKnown = createIncludes(listOf(old?.ingress).map((ingress) => ingress.ip))
   list.forEach((ingress, i) => {
     const at = index(path, i)
-    if (ingress.ip && !known.includes(ingress.ip)) each(isIp(String(ingress.ip)), child(at, 'ip'), ingress.ip, out)
+    if (ingress.ip && !isKnown(ingress.ip)) each(isIp(String(ingress.ip)), child(at, 'ip'), ingress.ip, out)
     if (!isSet(ingress.ipMode)) {
       if (ingress.ip) out.push(required(child(at, 'ipMode'), 'must be specified when `ip` is set'))
     } else if (!ingress.ip) out.push(forbidden(child(at, 'ipMode'), 'may not be specified when `ip` is not set'))

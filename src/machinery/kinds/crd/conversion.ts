@@ -37,9 +37,11 @@ export function conversion(value: Json, old: Json, anyBundle: boolean, out: Erro
     out.push(required(reviews))
     return
   }
+  const seen = new Set<string>()
   versionList.forEach((version, i) => {
-    if (versionList.indexOf(version) < i) out.push(invalid(index(reviews, i), version, 'duplicate version'))
+    if (seen.has(version)) out.push(invalid(index(reviews, i), version, 'duplicate version'))
     else each(isDns1035Label(version), index(reviews, i), version, out)
+    seen.add(version)
   })
   const known = (version: string): boolean => REVIEW_VERSIONS.includes(version)
   const stored: readonly string[] = listOf(before?.conversionReviewVersions)

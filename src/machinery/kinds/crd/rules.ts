@@ -115,6 +115,9 @@ function isShared(spec: Json, field: string): boolean {
   return list.every((version) => same(version[field], list[0][field]))
 }
 
+/** The parts that differ between the versions. */
+const listOwnFields = (spec: Json): string[] => SHARED.map(([field]) => field).filter((field) => !isShared(spec, field))
+
 function* versions(spec: Json, leave: Leeway, out: Errors): Steps<void> {
   const list = listOf(spec.versions)
   list.forEach((version, i) => {
@@ -123,6 +126,7 @@ function* versions(spec: Json, leave: Leeway, out: Errors): Steps<void> {
     }
   })
   const seen = new Set<string>()
+  const own = listOwnFields(spec)
   let storage = 0
   let twice = false
   for (const [i, version] of list.entries()) {
@@ -133,9 +137,7 @@ function* versions(spec: Json, leave: Leeway, out: Errors): Steps<void> {
     const messages = isDns1035Label(version.name ?? '')
     if (messages.length > 0) out.push(invalid(child(at, 'name'), version.name ?? '', messages.join(',')))
     deprecation(version, child(at, 'deprecationWarning'), out)
-    for (const [field] of SHARED) {
-      if (!isShared(spec, field)) yield* part(field, version, leave, child(at, field), out)
-    }
+    for (const field of own) yield* part(field, version, leave, child(at, field), out)
   }
   if (twice) out.push(versionsError(spec, 'must contain unique version names'))
   if (storage !== 1) out.push(versionsError(spec, 'must have exactly one version marked as storage version'))
@@ -143,7 +145,8 @@ function* versions(spec: Json, leave: Leeway, out: Errors): Steps<void> {
 
 /** The versions as upstream prints them, with their shared fields moved to the spec. */
 function versionsError(spec: Json, detail: string): FieldError {
-  const moved = (version: Json, field: string): Json => (isShared(spec, field) ? null : (version[field] ?? null))
+  const own = listOwnFields(spec)
+  const moved = (version: Json, field: string): Json => (own.includes(field) ? (version[field] ?? null) : null)
   const errorValue = listOf(spec.versions).map((version) => ({
     Name: version.name ?? '',
     Served: version.served === true,

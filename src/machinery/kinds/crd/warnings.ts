@@ -2,6 +2,7 @@
 import { entriesOf, isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { formatCheck } from '../../schema/formats.ts'
+import { createIncludes } from '../../lookups.ts'
 
 interface Findings {
   readonly formats: string[]
@@ -48,7 +49,8 @@ export function definitionWarnings(crd: Json, old: Json): string[] {
   if (old !== undefined && same(crd.spec?.versions, old.spec?.versions)) return []
   const now = collectFindings(crd)
   const before = collectFindings(old)
-  const formats = now.formats.filter((format) => !before.formats.includes(format))
+  const isOld = createIncludes(before.formats)
+  const formats = now.formats.filter((format) => !isOld(format))
   const sets = [...now.sets].toSorted().filter((text) => !before.sets.has(text))
   return [...formats.map((format) => `unrecognized format ${JSON.stringify(format)}`), ...sets]
 }

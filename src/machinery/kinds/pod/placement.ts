@@ -176,19 +176,21 @@ export function tolerations(list: Json, path: string, out: Errors): void {
 
 const POLICIES = ['Honor', 'Ignore']
 
+const identifySpread = ({ topologyKey, whenUnsatisfiable }: Json): string =>
+  JSON.stringify([topologyKey ?? '', whenUnsatisfiable ?? ''])
+
 /** `spec.topologySpreadConstraints`. */
 export function topologySpread(list: Json, path: string, out: Errors): void {
   const all = listOf(list)
+  if (all.length === 0) return
+  const lastPositions = new Map(all.map((constraint, i) => [identifySpread(constraint), i]))
   all.forEach((constraint, i) => {
     const at = index(path, i)
     const { topologyKey = '', whenUnsatisfiable = '' } = constraint
     positive(constraint.maxSkew, child(at, 'maxSkew'), out)
     if (topologyKey === '') out.push(required(child(at, 'topologyKey'), 'can not be empty'))
     oneOf(whenUnsatisfiable, ['DoNotSchedule', 'ScheduleAnyway'], child(at, 'whenUnsatisfiable'), out)
-    const again = all
-      .slice(i + 1)
-      .some((c) => (c.topologyKey ?? '') === topologyKey && (c.whenUnsatisfiable ?? '') === whenUnsatisfiable)
-    if (again)
+    if (lastPositions.get(identifySpread(constraint))! > i)
       out.push(duplicate(child(at, '{topologyKey, whenUnsatisfiable}'), `{${topologyKey}, ${whenUnsatisfiable}}`))
     const domains: Json = constraint.minDomains
     if (isSet(domains)) {

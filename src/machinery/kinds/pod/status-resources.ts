@@ -1,6 +1,7 @@
 /** `allocatedResourcesStatus`: the health of the devices that a kubelet gave to containers. */
 import { child, duplicate, index, invalid, notSupported, required, tooLong } from '../../field.ts'
 import { parseQuantity, signOf } from '../../quantity.ts'
+import { createNameLookup } from '../../lookups.ts'
 import type { Errors } from '../checks.ts'
 import { entry, isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
@@ -21,16 +22,20 @@ const NO_REQUEST = "must match one of the container's resource requests"
 
 /** Each resource in a status must belong to its container. */
 export function containerResources(pod: Json, out: Errors): void {
+  let isRequested: RequestTest | undefined
   for (const [field, containers] of STATUSES) {
     // Only containers that exist from the beginning get resources of their own.
     if (field === 'ephemeralContainerStatuses') continue
+    const findContainer = createNameLookup(listOf(pod.spec[containers]))
     listOf(pod.status?.[field]).forEach((status, i) => {
-      const container: Json = listOf(pod.spec[containers]).find(({ name }) => name === status.name)
+      if (listOf(status.allocatedResourcesStatus).length === 0) return
+      const container: Json = findContainer(status.name)
       const path = child(index(`status.${field}`, i), 'allocatedResourcesStatus')
       listOf(status.allocatedResourcesStatus).forEach((one, j) => {
         const at = index(path, j)
         const name: string = one.name ?? ''
-        if (container !== undefined && !isRequested(name, container, pod.status)) {
+        isRequested ??= createRequestTest(pod.status)
+        if (container !== undefined && !isRequested(name, container)) {
           out.push(invalid(child(at, 'name'), name, name.startsWith(CLAIM) ? NO_CLAIM : NO_REQUEST))
         }
         devices(one.resources, child(at, 'resources'), out)
@@ -39,18 +44,31 @@ export function containerResources(pod: Json, out: Errors): void {
   }
 }
 
-function isRequested(name: string, container: Json, status: Json): boolean {
-  if (!name.startsWith(CLAIM)) return isSet(entry(container.resources?.requests, name))
-  const claims = listOf(container.resources?.claims).map(({ name: claim = '', request }) => nameOf(claim, request))
-  if (claims.includes(name)) return true
+type RequestTest = (name: string, container: Json) => boolean
+
+/** Indexes the claims of each container once, because any number of statuses can name the same container. */
+function createRequestTest(status: Json): RequestTest {
   const { resourceClaimName = '', requestMappings }: Json = status.extendedResourceClaimStatus ?? {}
-  return listOf(requestMappings).some(
-    ({ containerName, requestName = '', resourceName }) =>
-      requestName !== '' &&
-      containerName === container.name &&
-      nameOf(resourceClaimName, requestName) === name &&
-      isMore(entry(container.resources?.requests, resourceName ?? '')),
-  )
+  const extendedPrefix = `${CLAIM}${String(resourceClaimName)}/`
+  const mappings = Map.groupBy(listOf(requestMappings), ({ containerName }) => containerName)
+  const indexes = new Map<Json, { claims: ReadonlySet<string>; extended: ReadonlySet<string> }>()
+  return (name, container) => {
+    const { requests, claims }: Json = container.resources ?? {}
+    if (!name.startsWith(CLAIM)) return isSet(entry(requests, name))
+    let known = indexes.get(container)
+    if (known === undefined) {
+      const mapped = listOf(mappings.get(container.name)).filter(
+        ({ requestName = '', resourceName }) => requestName !== '' && isMore(entry(requests, resourceName ?? '')),
+      )
+      known = {
+        claims: new Set(listOf(claims).map(({ name: claim = '', request }) => nameOf(claim, request))),
+        extended: new Set(mapped.map(({ requestName }) => requestName)),
+      }
+      indexes.set(container, known)
+    }
+    if (known.claims.has(name)) return true
+    return name.startsWith(extendedPrefix) && known.extended.has(name.slice(extendedPrefix.length))
+  }
 }
 
 function isMore(quantity: Json): boolean {

@@ -3,6 +3,7 @@ import { child, duplicate, forbidden, index, invalid, required } from '../../fie
 import type { FieldError } from '../../field.ts'
 import { isIp, parseAddress } from '../../ip.ts'
 import { isDns1123Subdomain, isQualifiedName } from '../../names.ts'
+import { createNameLookup } from '../../lookups.ts'
 import { dnsLabel, dnsSubdomain, each, immutable, isUnixId } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import { entry, isSet, listOf } from '../json.ts'
@@ -34,14 +35,15 @@ export function prepareStatus(pod: Json, old: Json): void {
   }
   if (!listOf(old.status?.conditions).some(({ observedGeneration }) => observedGeneration)) return
   const before = new Map<string, Json[]>()
-  for (const condition of listOf(old.status?.conditions)) {
+  // Reversed for `pop`, because `shift` copies a long list.
+  for (const condition of listOf(old.status?.conditions).toReversed()) {
     const list = before.get(condition.type) ?? []
     list.push(condition.observedGeneration)
     before.set(condition.type, list)
   }
   if (listOf(status.conditions).length === 0) return
   status.conditions = listOf(status.conditions).map((condition) => {
-    const generation: Json = before.get(condition.type)?.shift()
+    const generation: Json = before.get(condition.type)?.pop()
     return condition.observedGeneration || !generation ? condition : { ...condition, observedGeneration: generation }
   })
 }
@@ -102,15 +104,18 @@ function transitions(
   out: Errors,
 ): void {
   if (spec !== undefined && restartsAll(spec)) return
+  if (!listOf(before[field]).some(isTerminated)) return
+  const findUnterminated = createNameLookup(listOf(status[field]).filter((now) => !isTerminated(now)))
+  const findContainer = createNameLookup(containers)
   listOf(before[field]).forEach((old, i) => {
-    if (!isSet(old.state?.terminated)) return
-    const now: Json = listOf(status[field]).find((s) => s.name === old.name && !isSet(s.state?.terminated))
-    if (now === undefined) return
-    const container: Json = containers.find((c) => c.name === old.name)
+    if (!isTerminated(old) || findUnterminated(old.name) === undefined) return
+    const container: Json = findContainer(old.name)
     if (container !== undefined && shouldRestart(container, spec, old.state.terminated.exitCode ?? 0)) return
     out.push(forbidden(`status.${field}[${i}].state`, 'may not be transitioned to non-terminated state'))
   })
 }
+
+const isTerminated = (status: Json): boolean => isSet(status.state?.terminated)
 
 function restartsAll(spec: Json): boolean {
   return [...listOf(spec.initContainers), ...listOf(spec.containers)].some((container) =>
@@ -132,10 +137,11 @@ function shouldRestart(container: Json, spec: Json, exitCode: number): boolean {
 
 function claimStatuses(status: Json, spec: Json, out: Errors): void {
   const seen = new Set<string>()
+  const findClaim = createNameLookup(listOf(spec.resourceClaims))
   listOf(status.resourceClaimStatuses).forEach((claim, i) => {
     const at = index('status.resourceClaimStatuses', i)
     const name: string = claim.name ?? ''
-    if (!listOf(spec.resourceClaims).some((c) => c.name === name)) {
+    if (findClaim(name) === undefined) {
       out.push(invalid(child(at, 'name'), name, 'must match the name of an entry in `spec.resourceClaims`'))
     }
     if (seen.has(name)) out.push(duplicate(child(at, 'name'), name))

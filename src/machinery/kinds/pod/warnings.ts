@@ -1,5 +1,5 @@
 /** Warnings for writes of pods and pod templates: settings that are valid but do not have the expected effect. */
-import { child, index, key } from '../../field.ts'
+import { child, index, key, MAX_WARNINGS } from '../../field.ts'
 import { isDns1123Label, isLabelValue } from '../../names.ts'
 import { parseQuantity, quantityMilli } from '../../quantity.ts'
 import { ipWarnings } from '../ip-warnings.ts'
@@ -99,7 +99,9 @@ export function podWarnings(pod: Json, path = ''): string[] {
   }
   const volumes = listOf(spec.volumes)
   volumes.forEach((volume, i) => volumeWarnings(volume, index(child(at, 'volumes'), i), out))
-  for (const volume of volumes) volumePathWarnings(volume, out)
+  const pathWarnings = new Set<string>()
+  for (const volume of volumes) volumePathWarnings(volume, pathWarnings)
+  for (const text of pathWarnings) out.push(text)
   repeated(spec.hostAliases, 'ip', child(at, 'hostAliases'), out)
   repeated(spec.imagePullSecrets, 'name', child(at, 'imagePullSecrets'), out)
   listOf(spec.imagePullSecrets).forEach((secret, i) => {
@@ -199,6 +201,8 @@ function hidden(env: Json, path: string, out: string[]): void {
 }
 
 interface Port {
+  /** Counts through all containers. */
+  readonly position: number
   readonly path: string
   readonly hostIp: string
   readonly hostPort: number
@@ -209,29 +213,48 @@ function formatPort({ name = '', hostPort = 0, containerPort, protocol = '', hos
   return `{Name:${name} HostPort:${hostPort} ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`
 }
 
+/** Returns the earlier ports of the same number and protocol that conflict with `own`, in order, and records `own`. */
+function recordPort(earlier: Map<string, Port[]>, pair: string, own: Port): Port[] {
+  const withHostPort = `${pair} ${own.hostPort}`
+  const withHostIp = `${withHostPort} ${own.hostIp}`
+  let conflicting: Port[] = []
+  if (earlier.has(pair)) {
+    const samePort = own.hostIp === '' ? [withHostPort] : [withHostIp, `${withHostPort} `]
+    const groups = own.hostPort === 0 ? [pair] : [`${pair} 0`, ...samePort]
+    conflicting = groups.flatMap((group) => earlier.get(group) ?? []).sort((a, b) => a.position - b.position)
+  }
+  for (const group of [pair, withHostPort, withHostIp]) {
+    const members = earlier.get(group)
+    if (members === undefined) earlier.set(group, [own])
+    else members.push(own)
+  }
+  return conflicting
+}
+
+function describeConflict(own: Port, other: Port): string {
+  if (own.hostPort === other.hostPort && own.hostIp === other.hostIp) return 'duplicate'
+  return own.hostPort === 0 || other.hostPort === 0 ? 'overlapping' : 'dangerously ambiguous'
+}
+
 function ports(spec: Json, at: string, out: string[]): void {
-  const all = new Map<string, Port[]>()
+  const earlier = new Map<string, Port[]>()
+  let position = 0
+  let conflicts = 0
   eachContainer(spec, at, (container, here) => {
     listOf(container.ports).forEach((port, i) => {
       const own: Port = {
+        position: position++,
         path: index(child(here, 'ports'), i),
         hostIp: port.hostIP ?? '',
         hostPort: port.hostPort ?? 0,
       }
       if (own.hostIp !== '' && own.hostPort === 0)
         out.push(`${own.path}: hostIP set without hostPort: ${formatPort(port)}`)
-      const pair = `${String(port.containerPort)}/${String(port.protocol)}`
-      const others = all.get(pair) ?? []
-      for (const other of others) {
-        const same = own.hostPort === other.hostPort
-        if (same && own.hostIp === other.hostIp) out.push(`${own.path}: duplicate port definition with ${other.path}`)
-        else if (own.hostPort === 0 || other.hostPort === 0) {
-          out.push(`${own.path}: overlapping port definition with ${other.path}`)
-        } else if (same && (own.hostIp === '') !== (other.hostIp === '')) {
-          out.push(`${own.path}: dangerously ambiguous port definition with ${other.path}`)
-        }
+      if (conflicts >= MAX_WARNINGS) return
+      for (const other of recordPort(earlier, `${String(port.containerPort)}/${String(port.protocol)}`, own)) {
+        out.push(`${own.path}: ${describeConflict(own, other)} port definition with ${other.path}`)
+        conflicts++
       }
-      all.set(pair, [...others, own])
     })
   })
   const names = new Map<string, string>()

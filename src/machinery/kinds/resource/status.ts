@@ -3,6 +3,7 @@ import { child, forbidden, index, invalid, required, tooLong, tooMany } from '..
 import type { FieldError } from '../../field.ts'
 import { formatAddress, parsePrefix } from '../../ip.ts'
 import type { KubeObject } from '../../object.ts'
+import { createLookup } from '../../lookups.ts'
 import { requiredOneOf } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import { conditions } from '../core/conditions.ts'
@@ -54,10 +55,19 @@ function reservations(status: Json, before: Json, deleted: boolean, out: Errors)
   if (users.length === 0) return
   const path = 'status.reservedFor'
   if (!isSet(status.allocation)) out.push(forbidden(path, 'may not be specified when `allocated` is not set'))
-  else if (deleted && users.some((user) => !listOf(before.reservedFor).some((other) => same(other, user)))) {
+  else if (deleted && hasNewUser(users, listOf(before.reservedFor))) {
     const why = 'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set'
     out.push(forbidden(path, why))
   }
+}
+
+/** The stored consumers have distinct UIDs. */
+function hasNewUser(users: readonly Json[], before: readonly Json[]): boolean {
+  const findOld = createLookup(before, ({ uid }) => uid)
+  return users.some((user) => {
+    const old: Json = findOld(user.uid)
+    return old === undefined || !same(old, user)
+  })
 }
 
 function allocation(value: Json, names: RequestNames, path: string, out: Errors): void {

@@ -1,7 +1,7 @@
 /** Validates device taints, their tolerations, and binding conditions. */
-import { child, duplicate, index, invalid, notSupported, required } from '../../field.ts'
+import { child, index, invalid, notSupported, required } from '../../field.ts'
 import { isLabelValue } from '../../names.ts'
-import { each, oneOf, requiredOneOf, qualifiedName } from '../checks.ts'
+import { each, oneOf, requiredOneOf, qualifiedName, unique } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import { listOf } from '../json.ts'
 import type { Json } from '../json.ts'
@@ -43,12 +43,11 @@ export function bindingConditions(owner: Json, path: string, out: Errors): void 
   ] as const) {
     itemsWithinLimit(list, 4, at, out).forEach((name, i) => qualifiedName(name, index(at, i), out))
   }
-  wanted.forEach((name, i) => {
-    if (wanted.indexOf(name) < i) out.push(duplicate(index(wantedPath, i), name))
-  })
+  const [seenWanted, seenFailed] = [new Set<string>(), new Set<string>()]
+  wanted.forEach((name, i) => unique(seenWanted, name, index(wantedPath, i), out))
   failed.forEach((name, i) => {
-    if (failed.indexOf(name) < i) out.push(duplicate(index(failedPath, i), name))
-    if (wanted.includes(name)) {
+    unique(seenFailed, name, index(failedPath, i), out)
+    if (seenWanted.has(name)) {
       const why = 'bindingFailureConditions must not overlap with bindingConditions'
       out.push(invalid(index(failedPath, i), name, why))
     }

@@ -3,7 +3,7 @@ import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { getAwaitedResources, waitsForScheduler } from '../../resources/pod/binding.ts'
 import type { TenantView } from '../../types.ts'
 import { delayed, type Blocker } from '../../work/blocker.ts'
-import { createNameLookup } from '../../translate/lookups.ts'
+import { createNameLookup } from '../../../machinery/lookups.ts'
 
 export function findPodDependency(view: TenantView, pod: Pod): Blocker {
   if (waitsForScheduler(pod, view.rules))

@@ -17,7 +17,7 @@ import {
 } from './field-allowlist.ts'
 import { translateConditions, type Condition } from './status.ts'
 import type { PartialObject } from '../../policy/partial-object.ts'
-import { createLookup } from '../../translate/lookups.ts'
+import { createLookup } from '../../../machinery/lookups.ts'
 import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
 import { ITEM_STEPS } from '../../translate/budget.ts'
 

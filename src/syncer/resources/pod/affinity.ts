@@ -17,7 +17,7 @@ import { labels } from '../../identity.ts'
 import { translateSelector } from '../../translate/metadata.ts'
 import { KARPENTER_NODE_LABEL } from './autoscaling.ts'
 import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
-import { listMissing } from '../../translate/lookups.ts'
+import { listMissing } from '../../../machinery/lookups.ts'
 import { ITEM_STEPS } from '../../translate/budget.ts'
 
 const CLOSED_NODES_COST: Cost = {

@@ -2,7 +2,7 @@
 import { certificateSecretName, certificateUses, CERTIFICATE_PATH_FIELDS } from '../projected/certificate-use.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
-import { createNameLookup } from '../../translate/lookups.ts'
+import { createNameLookup } from '../../../machinery/lookups.ts'
 
 /** Replaces each source with a Secret that the syncer fills, because the host's signers do not know the tenant pod. */
 export function projectCertificates(pod: Pod, spec: PodSpec, view: TenantView): void {

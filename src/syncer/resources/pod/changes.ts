@@ -16,7 +16,7 @@ import { isLegacyFormat } from '../../translate/last-applied.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import { getUnpatched } from '../../translate/patches.ts'
 import { chargeWork, type Cost } from '../../../machinery/work-budget.ts'
-import { listMissing } from '../../translate/lookups.ts'
+import { listMissing } from '../../../machinery/lookups.ts'
 
 const GATED_COST: Cost = {
   cause: 'adding the changes of spec.affinity.nodeAffinity to the host pod',

@@ -1,7 +1,7 @@
 /** Translates a pod's ResourceClaim references and their status. */
 import type { Pod, PodSpec, PodStatus } from '../../../machinery/types/generated/kinds.ts'
 import type { Placement } from '../../types.ts'
-import { createNameLookup } from '../../translate/lookups.ts'
+import { createNameLookup } from '../../../machinery/lookups.ts'
 
 /**
  * Rewrites claim names to host names. Returns false while a claim is missing: claims from templates are created after

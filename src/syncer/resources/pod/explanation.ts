@@ -9,7 +9,7 @@ import {
   type StatusSource,
 } from '../../policy/kind-explanation.ts'
 import { renameReferences } from './references.ts'
-import { createTypeLookup } from '../../translate/lookups.ts'
+import { createTypeLookup } from '../../../machinery/lookups.ts'
 
 const DOWNWARD_API_REASON = 'the downward API returns the values from the virtual cluster'
 const SERVICE_ACCOUNT_REASON =

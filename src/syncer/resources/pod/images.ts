@@ -5,7 +5,7 @@ import { isSameImage } from '../../../machinery/image-name.ts'
 import { fromMirroredImage, toMirroredImage, type ImageMirrors } from '../../policy/image-mirrors.ts'
 import { CONTAINER_STATUS_FIELDS } from './status.ts'
 import { readLastApplied } from '../../translate/last-applied.ts'
-import { createNameLookup } from '../../translate/lookups.ts'
+import { createNameLookup } from '../../../machinery/lookups.ts'
 
 function hasMirrors(mirrors: ImageMirrors): boolean {
   for (const _ in mirrors) return true

@@ -49,7 +49,7 @@ import { checkPodLimits } from './outdated.ts'
 import { getUnpatched } from '../../translate/patches.ts'
 import { podExplanation } from './explanation.ts'
 import { POD_FIELDS } from './fields.ts'
-import { createTypeLookup } from '../../translate/lookups.ts'
+import { createTypeLookup } from '../../../machinery/lookups.ts'
 
 export const pods: Descriptor<Pod> = {
   kind: 'Pod',

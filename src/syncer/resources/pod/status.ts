@@ -2,7 +2,7 @@
 import { hasRecovered, RESTORED_CONDITION_TYPE } from '../../../controllers/restored-pods.ts'
 import type { Pod, PodCondition, PodStatus } from '../../../machinery/types/generated/kinds.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-import { createTypeLookup } from '../../translate/lookups.ts'
+import { createTypeLookup } from '../../../machinery/lookups.ts'
 
 /** Translates a host pod's status: removes what the host injected, and keeps the conditions that the tenant owns. */
 export function toTenantPodStatus(pod: Pod, host: Pod): PodStatus {

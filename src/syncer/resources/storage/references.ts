@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/kinds.ts'
 import type { TenantView, StorageKind } from '../../types.ts'
 import { getRequestedVolumeName } from './objects.ts'
-import { createNameLookup } from '../../translate/lookups.ts'
+import { createNameLookup } from '../../../machinery/lookups.ts'
 
 /** Returns the host name of a claim or snapshot, or undefined if a reference has to wait for it. */
 export function resolveHostName(

@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { volumePathWarnings } from './paths.ts'
 
 function warnings(volume: object): string[] {
-  const out: string[] = []
+  const out = new Set<string>()
   volumePathWarnings(volume, out)
-  return out
+  return [...out]
 }
 
 test('duplicate and nested file paths get warnings', () => {

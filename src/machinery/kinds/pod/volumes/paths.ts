@@ -1,4 +1,5 @@
 /** Warnings for overlapping file paths within one volume. */
+import { MAX_WARNINGS } from '../../../field.ts'
 import { goQuote } from '../../../quote.ts'
 import { isSet, listOf } from '../../json.ts'
 import type { Json } from '../../json.ts'
@@ -9,10 +10,14 @@ interface Place {
   readonly source?: () => string
 }
 
-export function volumePathWarnings(volume: Json, out: string[]): void {
+/** Adds no more overlaps than a response reports. */
+export function volumePathWarnings(volume: Json, out: Set<string>): void {
   const name = (): string => goQuote(volume.name ?? '')
   const warn = (what: string, places: readonly Place[]): void => {
-    for (const text of overlaps(places)) out.push(`volume ${name()} (${what}): overlapping paths: ${text}`)
+    for (const text of overlaps(places)) {
+      if (out.size >= MAX_WARNINGS) return
+      out.add(`volume ${name()} (${what}): overlapping paths: ${text}`)
+    }
   }
   const { configMap, secret, downwardAPI, projected } = volume
   if (isSet(configMap?.items)) warn(`ConfigMap ${goQuote(configMap.name ?? '')}`, placesOf(configMap.items))
@@ -22,7 +27,7 @@ export function volumePathWarnings(volume: Json, out: string[]): void {
   const places: Place[] = []
   for (const source of listOf(projected.sources)) {
     if (Object.values(source as object).every((value) => !isSet(value))) {
-      out.push(`volume ${name()} (Projected) has no sources provided`)
+      out.add(`volume ${name()} (Projected) has no sources provided`)
     } else places.push(...projectedPlaces(source))
   }
   warn('Projected', places)
@@ -53,22 +58,25 @@ function projectedPlaces(source: Json): Place[] {
 /** Maximum comparisons per volume. Overlaps beyond that are not reported. */
 const MAX_PLACES = 1000
 
-function overlaps(places: readonly Place[]): string[] {
-  if (places.length < 2) return []
-  const out: string[] = []
-  const before: Place[] = []
+/** Yields each pair once: a repeated place is compared only with the places that it has not met yet. */
+function* overlaps(places: readonly Place[]): Generator<string> {
+  if (places.length < 2) return
+  const before: (Place & { compared: number })[] = []
   for (const place of places.slice(0, MAX_PLACES)) {
     const path = place.path.replace(/\/+$/, '')
-    if (path !== '') {
-      for (const other of before) {
-        if (other.path !== '' && (isWithin(path, other.path) || isWithin(other.path, path)))
-          out.push(`${formatPlace({ ...place, path })} with ${formatPlace(other)}`)
-      }
+    if (path === '') continue
+    const repeated = before.find((other) => other.path === path && hasSameSource(other, place))
+    const own = repeated ?? { ...place, path, compared: 0 }
+    for (; own.compared < before.length; own.compared++) {
+      const other = before[own.compared]!
+      if (isWithin(path, other.path) || isWithin(other.path, path))
+        yield `${formatPlace(own)} with ${formatPlace(other)}`
     }
-    before.push(path === place.path ? place : { ...place, path })
+    if (repeated === undefined) before.push(own)
   }
-  return out
 }
+
+const hasSameSource = (a: Place, b: Place): boolean => a.source === b.source || a.source?.() === b.source?.()
 
 const isWithin = (path: string, holder: string): boolean =>
   path.startsWith(holder) && (path.length === holder.length || path[holder.length] === '/')

@@ -1,6 +1,6 @@
 /** Lookups in lists that a tenant can make long. A search for each item of another such list would be quadratic. */
-import { equalJson } from '../../machinery/equality.ts'
-import { digestJson } from '../../machinery/json-digest.ts'
+import { equalJson } from './equality.ts'
+import { digestJson } from './json-digest.ts'
 
 /** Up to this length, a search costs less than an index. */
 const MAX_SEARCHED_ITEMS = 8
@@ -14,6 +14,13 @@ export function createLookup<T>(
     return (key) => items?.find((one) => getKey(one) === key)
   let index: ReadonlyMap<string | undefined, T> | undefined
   return (key) => (index ??= new Map(items.toReversed().map((one) => [getKey(one), one]))).get(key)
+}
+
+/** Returns a function that tests whether the list includes a string. */
+export function createIncludes(items: readonly string[]): (item: string) => boolean {
+  if (items.length <= MAX_SEARCHED_ITEMS) return (item) => items.includes(item)
+  let index: ReadonlySet<string> | undefined
+  return (item) => (index ??= new Set(items)).has(item)
 }
 
 export const createNameLookup = <T extends { readonly name?: string }>(items: readonly T[] | undefined) =>
