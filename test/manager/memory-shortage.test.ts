@@ -68,13 +68,17 @@ test('a virtual cluster with too many connections and watches gets 429, while an
   const WATCH = '/api/v1/namespaces/default/secrets?watch=1'
   const sessions: ClientHttp2Session[] = []
   const padding = { 'x-padding': 'x'.repeat(50_000) }
-  let watch
-  for (let count = 0; count === 0 || watch!.status === 200; count++) {
-    assert.ok(count < 1000, 'the watches are not bounded')
-    if (count % 200 === 0) sessions.push(greedy!.connect())
-    watch = await get(sessions.at(-1)!, WATCH, padding)
+  let count = 0
+  // Long headers fill the share quickly, and plain watches take the rest, which a connection could still fit into.
+  for (const headers of [padding, {}]) {
+    let watch
+    do {
+      assert.ok(count < 1000, 'the watches are not bounded')
+      if (count++ % 200 === 0) sessions.push(greedy!.connect())
+      watch = await get(sessions.at(-1)!, WATCH, headers)
+    } while (watch.status === 200)
+    assert.equal(watch.status, 429)
   }
-  assert.equal(watch!.status, 429)
 
   const rejected = await get(greedy!.connect(), '/version')
   assert.equal(rejected.status, 429)
