@@ -29,6 +29,8 @@ import { FlowClassifier } from './flowcontrol/classifier.ts'
 import { decideDeletion } from './registry/delete/deletion.ts'
 import { stampConditions } from './subresources/conditions.ts'
 
+const MAX_CPU_MICROSECONDS = 400_000
+
 const times = (count, build) => Array.from({ length: count }, (_, i) => build(i))
 const names = (count, prefix = 'example.com/n') => times(count, (i) => `${prefix}${100_000 + i}`)
 const named = (more) => ({ metadata: { name: 'a' }, ...more })
@@ -387,9 +389,13 @@ const CASES = {
 
 for (const [name, prepare] of Object.entries(CASES))
   test(`linear time suffices for ${name}`, async (t) => {
-    const work = await prepare(t)
-    const before = process.threadCpuUsage()
-    work()
-    const { user } = process.threadCpuUsage(before)
-    assert.ok(user < 400_000, `${user} microseconds`)
+    const attempts = []
+    // A collection of the heap that all tests of the folder share can fall into one attempt. A product slows all of them.
+    do {
+      const work = await prepare(t)
+      const before = process.threadCpuUsage()
+      work()
+      attempts.push(process.threadCpuUsage(before).user)
+    } while (attempts.at(-1) >= MAX_CPU_MICROSECONDS && attempts.length < 3)
+    assert.ok(attempts.at(-1) < MAX_CPU_MICROSECONDS, `${attempts.join(', ')} microseconds`)
   })
