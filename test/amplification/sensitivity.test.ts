@@ -1,4 +1,4 @@
-/** Shows that the search finds known faults by itself: it gets whole scenes, and is told no place, operator or length. */
+/** Shows that the search finds known faults by itself: it gets whole scenes, and no place, operator or length. */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { mkdtempDisposableSync } from 'node:fs'

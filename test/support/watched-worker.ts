@@ -47,7 +47,7 @@ async function main(dataDir: string, fault: string): Promise<void> {
   const crash = () => {
     throw new Error('injected fault')
   }
-  const sleeper = new Int32Array(new SharedArrayBuffer(4))
+  const waitCell = new Int32Array(new SharedArrayBuffer(4))
   const faults = {
     stop: () => watchdog.stop(),
     orphan: () => (watchdog.discardEvidence(), crash()),
@@ -57,7 +57,7 @@ async function main(dataDir: string, fault: string): Promise<void> {
     },
     // The pauses let the watchdog run on an overloaded machine.
     fill() {
-      for (; ; grow()) Atomics.wait(sleeper, 0, 0, 10)
+      for (; ; grow()) Atomics.wait(waitCell, 0, 0, 10)
     },
     async leak() {
       for (; ; grow()) await delay(10).then(() => watchdog.beginTurn('guilty'))

@@ -107,7 +107,7 @@ test('two workers never both publish a host name', async () => {
   await mate.create(resources.services, { metadata: { name: 'later' }, spec: { ports: [{ port: 80 }] } }, where)
   await eventually('the Service is synced', async () => (await host.listSyncedObjects()).join().includes('later'))
   decided.resolve()
-  await eventually('the second tenant is told', async () =>
+  await eventually('the second tenant gets a warning', async () =>
     JSON.stringify(await mate.list(resources.events, where)).includes('shop.example is already in use'),
   )
   // The path names the host namespace of the tenant.

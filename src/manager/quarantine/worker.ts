@@ -42,7 +42,7 @@ const { cells, turns, messages, connection, evidenceFile, worker, stallMs, heapL
   workerData as WatchdogData
 const investigator = new Investigator(turns, heapLimitBytes)
 /** Never notified. */
-const sleeper = new Int32Array(new SharedArrayBuffer(4))
+const waitCell = new Int32Array(new SharedArrayBuffer(4))
 const log = createJsonLog((line) => attempt(() => writeSync(2, line)))
 let hasCrashed = false
 /** Whether a message has arrived since the clusters were ranked. */
@@ -123,7 +123,7 @@ function waitForIncident(): 'Crash' | 'Stall' {
   let [latestTurn, activeAt, rankedAt] = [0, polledAt, -Infinity]
   let isUrgent = false
   investigator.skipGrowth(usedBytes)
-  for (; ; Atomics.wait(sleeper, 0, 0, getPollIntervalMs(usedBytes))) {
+  for (; ; Atomics.wait(waitCell, 0, 0, getPollIntervalMs(usedBytes))) {
     receive()
     const [now, cpuMs, turnCount] = [performance.now(), readMainThreadCpuMs(), turns[0]!]
     usedBytes = process.memoryUsage.rss()

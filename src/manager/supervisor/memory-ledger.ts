@@ -25,7 +25,7 @@ export class MemoryLedger {
     this.#listWorkers = listWorkers
   }
 
-  /** Returns whether the other workers must be told. */
+  /** Returns whether the other workers must be notified. */
   record(worker: string, report: MemoryReport): boolean {
     const before = this.#reports.get(worker) ?? NO_TOTALS
     const isNotable =

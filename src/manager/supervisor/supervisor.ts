@@ -61,8 +61,8 @@ export class Supervisor {
   readonly #entries = new RegistryCopy(() => Promise.reject(new Error('the supervisor writes the registry itself')))
   /** Rejects if a shared worker cannot start before the supervisor is ready. */
   readonly #startFailure = Promise.withResolvers<never>()
-  /** What each process was last told, so that only changes are sent. */
-  readonly #told = new WeakMap<WorkerProcess, string>()
+  /** The surroundings that were last sent to each process, so that only changes are sent. */
+  readonly #sent = new WeakMap<WorkerProcess, string>()
   #pool: WorkerPool | undefined
   #returns = 0
 
@@ -279,8 +279,8 @@ export class Supervisor {
       if (slot.process === undefined) continue
       const surroundings = this.#describeSurroundings(slot)
       const text = JSON.stringify(surroundings)
-      if (this.#told.get(slot.process) !== text) slot.process.link.notify('setSurroundings', surroundings)
-      this.#told.set(slot.process, text)
+      if (this.#sent.get(slot.process) !== text) slot.process.link.notify('setSurroundings', surroundings)
+      this.#sent.set(slot.process, text)
     }
   }
 }

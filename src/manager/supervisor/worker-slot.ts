@@ -35,7 +35,7 @@ export class WorkerSlot implements WorkerIdentity {
   readonly units = new Set<Unit>()
   /** Undefined between two processes. */
   process: WorkerProcess | undefined
-  /** The process, once it has been told the units. */
+  /** The process, once the units have been sent to it. */
   live: WorkerProcess | undefined
   readonly #options: WorkerSlotOptions
   /** The clusters of its shards that other workers hold. */
@@ -61,13 +61,13 @@ export class WorkerSlot implements WorkerIdentity {
   take(units: readonly Unit[], elsewhere: readonly string[] = []): Promise<void> {
     for (const unit of units) this.units.add(unit)
     for (const cluster of elsewhere) this.#elsewhere.add(cluster)
-    return this.#tell(({ link }) => link.call('take', { units, elsewhere }, Infinity))
+    return this.#sendAssignment(({ link }) => link.call('take', { units, elsewhere }, Infinity))
   }
 
   /** Like {@link take}, for a cluster of one of its shards. */
   rejoin(cluster: string): Promise<void> {
     this.#elsewhere.delete(cluster)
-    return this.#tell(({ link }) => link.call('rejoin', cluster, Infinity))
+    return this.#sendAssignment(({ link }) => link.call('rejoin', cluster, Infinity))
   }
 
   /** See `AssignmentCalls.release`. Never rejects. */
@@ -102,7 +102,7 @@ export class WorkerSlot implements WorkerIdentity {
     return this.#loop
   }
 
-  async #tell(send: (live: WorkerProcess) => Promise<unknown>): Promise<void> {
+  async #sendAssignment(send: (live: WorkerProcess) => Promise<unknown>): Promise<void> {
     const { live } = this
     if (live === undefined) return this.#assigned.promise
     await send(live).catch((error: unknown) => this.#abandon(live, error).then(() => this.#assigned.promise))
