@@ -22,6 +22,8 @@ export function createWithReusedBuffer(create: (onread: OnReadOpts) => Socket): 
 }
 
 export interface SpliceOptions {
+  /** What another process has already read from the client, which must be paused. */
+  readonly head?: Buffer | undefined
   /** Is called for each chunk of the client. False closes the connection, and a promise holds the chunk back. @default true */
   readonly admit?: (() => boolean | Promise<boolean>) | undefined
   /** Is called for each chunk in either direction. Returns a promise if the next chunk must wait for a time slice. */
@@ -29,7 +31,7 @@ export interface SpliceOptions {
 }
 
 /** Copies bytes both ways. When one side closes, the other closes after it has sent what it received. */
-export function spliceToPeer(client: Socket, peer: Socket, { admit, yieldIfDue }: SpliceOptions = {}): void {
+export function spliceToPeer(client: Socket, peer: Socket, { head, admit, yieldIfDue }: SpliceOptions = {}): void {
   if (client.destroyed) peer.destroy()
   if (peer.destroyed) client.destroy()
   client.once('end', () => peer.end()).once('close', () => peer.destroySoon())
@@ -54,7 +56,9 @@ export function spliceToPeer(client: Socket, peer: Socket, { admit, yieldIfDue }
     void verdict.then((isAdmitted) => decide(isAdmitted, chunk))
   })
   peer.on('data', (chunk: Buffer) => copy(peer, client, chunk))
-  client.resume()
+  // A resume starts a read in the next tick even after a pause, and that read would overwrite a chunk that is held back.
+  if (head === undefined) client.resume()
+  else client.emit('data', head)
   peer.resume()
 }
 

@@ -57,8 +57,8 @@ function open({ id, flow: name, needsPermit, head }: PassedConnection, [client, 
     send({ type: 'closed', id })
   })
   const admit = needsPermit ? () => flow.permit.admit() : undefined
-  spliceToPeer(client, peer, { admit, yieldIfDue: flow.slices.yieldIfDue })
-  if (head !== '') client.emit('data', Buffer.from(head, 'base64'))
+  const unsent = head === '' ? undefined : Buffer.from(head, 'base64')
+  spliceToPeer(client, peer, { head: unsent, admit, yieldIfDue: flow.slices.yieldIfDue })
   send({ type: 'opened', id })
 }
 
